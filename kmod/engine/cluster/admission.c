@@ -128,6 +128,8 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 {
 	struct gpe_paths paths;
 
+	GPE_ASSERT(gpe_set_has(survivors, node->ctx.ep.self));
+
 	gpe_ranks_paths(node, survivors, &paths);
 	gpe_newcomers(node, &paths, &plan->newcomers);
 
@@ -135,4 +137,5 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 	plan->version = node->ctx.ep.version;
 	if (!gpe_paths_count(node, &plan->newcomers))
 		plan->version = gpe_admission_upgrade(node, &paths);
+	GPE_ASSERT(plan->version >= node->ctx.ep.version);
 }

@@ -81,6 +81,10 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
 	struct gpe_value *val = &cl->val;
 	u32 new_rank = val->next.n++;
 
+	GPE_ASSERT(cl->proposer.voter[rank].rank == rank);
+	if (rank != node->ctx.ep.self)
+		GPE_ASSERT(cl->proposer.voter[rank].promised);
+
 	val->next.nodes[new_rank] = node->ctx.ep.nodes[rank];
 	gpe_set_add(&val->survivors, new_rank);
 	val->old_rank[new_rank] = rank;
@@ -129,6 +133,7 @@ static void gpe_propose_newcomers(struct gpe_node *node,
 		struct gpe_voter *voter =
 			gpe_voter_add(&cl->proposer, p->id, p->inc, p->nr);
 
+		GPE_ASSERT(next->n < GPE_NODES_MAX);
 		voter->included = true;
 		next->nodes[next->n++] =
 			(struct gpe_epoch_node){ .id = p->id, .inc = p->inc };
@@ -161,16 +166,14 @@ static bool gpe_cut_better(const struct gpe_cut *a, const struct gpe_cut *b)
 	return a->holder < b->holder;
 }
 
-/*
- * Append @c to the cut of @proposer, whose entries sort before it or equal it.
- * Of two equal entries, the better one stays.
- */
+/* Append @c to the cut of @proposer. Of two equal entries, the better one stays. */
 static void gpe_cut_append(struct gpe_proposer *proposer,
 			   const struct gpe_cut *c)
 {
 	if (proposer->n_cut) {
 		struct gpe_cut *last = &proposer->cut[proposer->n_cut - 1];
 
+		GPE_ASSERT(gpe_cut_cmp(last, c) <= 0);
 		if (!gpe_cut_cmp(last, c)) {
 			if (gpe_cut_better(c, last))
 				*last = *c;
@@ -187,6 +190,8 @@ int gpe_proposal_merge(struct gpe_node *node, const struct gpe_voter *voter)
 	struct gpe_cut *old = proposer->cut, *cut, c;
 	u32 i, k = 0, n_old = proposer->n_cut;
 	const u8 *p = voter->cuts;
+
+	GPE_ASSERT(!gpe_set_has(proposer->merged, voter->rank));
 
 	cut = gpe_alloc((size_t)(n_old + voter->n_cut + 1) * sizeof(*cut));
 	if (!cut)
@@ -212,6 +217,7 @@ int gpe_proposal_merge(struct gpe_node *node, const struct gpe_voter *voter)
 	while (k < n_old)
 		cut[proposer->n_cut++] = old[k++];
 
+	GPE_ASSERT(proposer->n_cut <= n_old + voter->n_cut);
 	gpe_free(old);
 	gpe_set_add(&proposer->merged, voter->rank);
 	return 0;
@@ -230,6 +236,8 @@ static int gpe_cut_make(struct gpe_node *node, struct gpe_set survivors)
 	gpe_set_for_each(i, gpe_set_minus(survivors, proposer->merged))
 		if (gpe_proposal_merge(node, &proposer->voter[i]))
 			return -ENOMEM;
+
+	GPE_ASSERT(gpe_set_equal(proposer->merged, survivors));
 
 	/* Move the entries to the value. */
 	swap(val->cut, proposer->cut);
@@ -344,6 +352,9 @@ static int gpe_propose_regular(struct gpe_node *node)
 	if (gpe_set_empty(set))
 		return -EAGAIN;
 
+	GPE_ASSERT(gpe_set_has(set, node->ctx.ep.self));
+	GPE_ASSERT(gpe_quorum(&node->ctx.ep, set));
+
 	may_skip = gpe_may_skip_epochs(node, set);
 	if (!may_skip)
 		gpe_hold_off_later_epochs(node);
@@ -360,6 +371,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 		gpe_next_epoch_number(node);
 	else
 		cl->val.next.epoch = node->ctx.ep.epoch + 1;
+	GPE_ASSERT(cl->val.next.epoch > cl->val.closing);
 	cl->val.bye = node->detect->departed;
 
 	err = gpe_reconfig_propose(node, &cl->val);
@@ -396,6 +408,9 @@ int gpe_proposal_build(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_value *val = &node->cluster->val;
 	int ret;
+
+	GPE_ASSERT(!proposer->value);
+	GPE_ASSERT(!val->record);
 
 	memset(val, 0, sizeof(*val));
 	if (proposer->closing)

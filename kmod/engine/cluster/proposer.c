@@ -96,6 +96,7 @@ struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
 {
 	struct gpe_voter *voter = &proposer->voter[proposer->n++];
 
+	GPE_ASSERT(proposer->n <= GPE_VOTERS_MAX);
 	*voter = (struct gpe_voter){ .id = id, .inc = inc, .path = path };
 	return voter;
 }
@@ -106,6 +107,8 @@ static void gpe_voters_regular(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 i;
+
+	GPE_ASSERT(!proposer->n);
 
 	for (i = 0; i < ep->n; i++) {
 		const struct gpe_epoch_node *enode = &ep->nodes[i];
@@ -174,6 +177,10 @@ static void gpe_phase_begin(struct gpe_node *node, enum gpe_phase phase)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_voter *voter;
 
+	GPE_ASSERT(phase >= proposer->phase);
+	if (phase != GPE_PH_PREPARE)
+		GPE_ASSERT(proposer->value);
+
 	proposer->phase = phase;
 	proposer->progress_ns = node->ctx.now;
 	gpe_for_each_voter(voter, proposer)
@@ -203,6 +210,7 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	/* The proposer is the first acceptor of its own ballot. */
 	ballot.nr = gpe_next_ballot_nr(node, acc);
 	ballot.id = node->ctx.cfg.id;
+	GPE_ASSERT(ballot.nr > acc->promised.nr);
 	if (ballot.nr >= GPE_EPOCH_LIMIT ||
 	    !gpe_acceptor_promise(node, closing, &ballot)) {
 		gpe_proposer_back_off(node);
@@ -271,6 +279,10 @@ static bool gpe_formation_carried(const struct gpe_proposer *proposer, bool all)
 			votes[side] += voter->votes[side];
 	}
 
+	/* No host counts twice. */
+	GPE_ASSERT(votes[GPE_OLD] <= proposer->record_votes[GPE_OLD]);
+	GPE_ASSERT(votes[GPE_NEW] <= proposer->record_votes[GPE_NEW]);
+
 	if (proposer->unanimous)
 		return n == proposer->unanimous;
 
@@ -307,6 +319,10 @@ static void gpe_vote_check(struct gpe_node *node)
 	const struct gpe_voter *voter;
 	struct gpe_blob *value;
 	const struct gpe_decision *dec;
+
+	GPE_ASSERT(cl->proposer.phase == GPE_PH_ACCEPT);
+	if (closing)
+		GPE_ASSERT(closing == node->ctx.ep.epoch);
 
 	if (!gpe_decided(node))
 		return;
@@ -355,6 +371,9 @@ static void gpe_vote_own(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, GPE_NO_PATH);
 	u64 limit = GPE_READY_WAIT_NS + 2 * node->response_max_ns;
+
+	GPE_ASSERT(proposer->phase == GPE_PH_ACCEPT);
+	GPE_ASSERT(!proposer->awaits_grants);
 
 	if (voter->accepted)
 		return;
@@ -427,6 +446,10 @@ static void gpe_vote_begin(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 
+	/* Only a value that was accepted before may skip the flush. */
+	if (proposer->closing && proposer->phase == GPE_PH_PREPARE)
+		GPE_ASSERT(proposer->top.value_len);
+
 	proposer->awaits_grants = gpe_quorum_bound(node);
 	gpe_phase_begin(node, GPE_PH_ACCEPT);
 	if (!proposer->awaits_grants)
@@ -466,6 +489,9 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_voter *voter;
 
+	GPE_ASSERT(node->cluster->prop.ready);
+	GPE_ASSERT(!proposer->snapshot);
+
 	proposer->snapshot = gpe_blob_new(gpe_snapshot_put(node, NULL));
 	if (!proposer->snapshot)
 		return;
@@ -485,6 +511,12 @@ static void gpe_flush_check(struct gpe_node *node)
 	bool all_ready = true, newcomers = false;
 	struct gpe_set flushed = GPE_SET_NONE;
 	struct gpe_voter *voter;
+
+	GPE_ASSERT(proposer->phase == GPE_PH_FLUSH);
+	GPE_ASSERT(proposer->closing == node->ctx.ep.epoch);
+	if (self_ready)
+		GPE_ASSERT(!gpe_ballot_cmp(&node->cluster->prop.ballot,
+					   &proposer->ballot));
 
 	gpe_for_each_voter(voter, proposer) {
 		if (!voter->included)
@@ -648,6 +680,9 @@ static int gpe_adopt_value(struct gpe_node *node)
 	const struct gpe_promise *top = &proposer->top;
 	bool binds;
 
+	GPE_ASSERT(!proposer->value);
+	GPE_ASSERT(!cl->val.record);
+
 	if (!top->value_len)
 		return 0;
 
@@ -694,6 +729,8 @@ static void gpe_prepare_check(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool all, adopted;
 
+	GPE_ASSERT(proposer->phase == GPE_PH_PREPARE);
+
 	if (!gpe_promise_quorum(node, &all))
 		return;
 	if (!proposer->quorum_ns) {
@@ -730,6 +767,11 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u16 path,
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
 	struct gpe_promise pr;
+
+	GPE_ASSERT(proposer->phase == GPE_PH_PREPARE);
+	GPE_ASSERT(!voter->promised);
+	if (proposer->closing)
+		GPE_ASSERT(voter->incumbent);
 
 	if (gpe_promise_get(blob->data, blob->len, &pr)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MALFORMED);
@@ -941,6 +983,8 @@ static bool gpe_newcomer_present(const struct gpe_node *node,
 {
 	const struct gpe_path *p = &node->path[voter->path];
 
+	GPE_ASSERT(voter->path < node->paths_end);
+
 	return p->id == voter->id && p->inc == voter->inc && !p->departed &&
 	       p->hb.state == GPE_ST_JOINING;
 }
@@ -1021,6 +1065,11 @@ void gpe_proposer_tick(struct gpe_node *node)
 
 	if (proposer->phase == GPE_PH_IDLE)
 		return;
+
+	/* A promise of a higher ballot would have aborted this one. */
+	GPE_ASSERT(!gpe_ballot_cmp(
+		&gpe_acceptor(node, proposer->closing)->promised,
+		&proposer->ballot));
 
 	gpe_proposer_retransmit(node);
 
