@@ -102,6 +102,7 @@ static void gpe_reasm_done(struct gpe_node *node, const struct gpe_pkt *pkt,
 		gpe_cluster_decided(node, v->closing, &v->ballot, blob);
 		break;
 	case GPE_BK_DIR:
+		GPE_ASSERT(node->cluster->prop.newcomer);
 		gpe_blob_set(&node->cluster->prop.snapshot, blob);
 		gpe_acceptor_check_ready(node);
 		break;
@@ -483,6 +484,8 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 		.parts = ~rx->received & (U8_MAX << in_flight),
 	};
 
+	GPE_ASSERT(in_flight <= GPE_BLOB_WINDOW);
+
 	if (!rx->kind || !v.parts)
 		return true;
 
@@ -531,6 +534,7 @@ static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 	if (what == GPE_DUE_ACCEPTED) {
 		if (!acc->accepted.id)
 			return true;
+		GPE_ASSERT(acc->value);
 		v.ballot = acc->accepted;
 		return gpe_paxos_send(node, path, GPE_PK_ACCEPTED, &v);
 	}
@@ -550,6 +554,11 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 
 	if (!prop->blob || prop->path != path)
 		return true;
+
+	if (prop->ready)
+		GPE_ASSERT(prop->included);
+	if (prop->ready && prop->newcomer)
+		GPE_ASSERT(prop->snapshot);
 
 	/* Until it is done, report progress, so that the ballot goes on. */
 	if (prop->ready) {
@@ -615,6 +624,9 @@ void gpe_paxos_msg_output(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	const struct gpe_path *p;
+
+	/* These packets may let other nodes continue without this one. */
+	GPE_ASSERT(node->ctx.suspended || gpe_has_lease(&node->ctx));
 
 	gpe_for_each_path_in(p, node, &cl->due) {
 		struct gpe_paxos_peer *peer = &cl->peer[p->nr];

@@ -112,6 +112,10 @@ bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 {
 	u32 nr = v->off / GPE_BLOB_PART;
 
+	GPE_ASSERT(gpe_reasm_matches(rx, v));
+	GPE_ASSERT(v->off + v->len <= rx->blob->len);
+	GPE_ASSERT(!(rx->received & 1));
+
 	/* Ignore a duplicate, and a part outside the window. */
 	if (nr < rx->base || nr >= rx->base + GPE_BLOB_WINDOW ||
 	    (rx->received & BIT(nr - rx->base)))
@@ -139,6 +143,9 @@ void gpe_reasm_fetch_snapshot(struct gpe_node *node)
 		.closing = prop->closing,
 		.ballot = prop->ballot,
 	};
+
+	GPE_ASSERT(prop->newcomer);
+	GPE_ASSERT(prop->path < node->paths_end);
 
 	if (!gpe_reasm_matches(&node->cluster->peer[prop->path].reasm, &req) &&
 	    gpe_reasm_begin(node, prop->path, &req))
