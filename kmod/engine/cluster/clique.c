@@ -139,6 +139,7 @@ static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks,
 		adjacent[i] = ranks;
 
 	gpe_for_each_path_in(p, node, paths) {
+		GPE_ASSERT(p->view_rank < node->ctx.ep.n);
 		for (i = 0; i < ARRAY_SIZE(missing.map); i++)
 			missing.map[i] = paths->map[i] & ~p->reaches.map[i];
 		gpe_for_each_path_in(q, node, &missing) {
@@ -197,6 +198,7 @@ static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 		gpe_set_del(&rest, first);
 		gpe_set_add(&set, first);
 		clique->cand[depth - 1] = rest;
+		GPE_ASSERT(depth < ARRAY_SIZE(clique->set));
 		clique->set[depth] = set;
 		clique->cand[depth] =
 			gpe_set_and(rest, clique->adjacent[first]);
@@ -211,6 +213,8 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 	struct gpe_set ranks = GPE_SET_NONE, set;
 	const struct gpe_path *p;
 	struct gpe_paths paths;
+
+	GPE_ASSERT(node->ctx.ep.self < node->ctx.ep.n);
 
 	/*
 	 * Only the candidates that are linked to this node can be in its

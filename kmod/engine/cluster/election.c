@@ -213,6 +213,12 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	bool may_admit = node->ctx.now - cl->elect.last_join_ns >=
 			 GPE_REJOIN_NS + node->response_max_ns;
 
+	/* A node is wedged from its first promise on. */
+	if (node->ctx.state == GPE_ST_NORMAL)
+		GPE_ASSERT(!cl->acc[GPE_ACC_EPOCH].promised.id);
+	if (node->ctx.state == GPE_ST_WEDGED)
+		GPE_ASSERT(cl->acc[GPE_ACC_EPOCH].promised.id);
+
 	/* No ballot while the groups are still entering the new epoch. */
 	if (node->ctx.opening.active || gpe_outage_ending(node))
 		return false;
@@ -253,6 +259,9 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool preferred)
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->response_max_ns;
 	u64 now = node->ctx.now;
 	u64 max_backoff;
+
+	GPE_ASSERT(node->cluster->proposer.phase == GPE_PH_IDLE);
+	GPE_ASSERT(elect->backoff_ns <= GPE_BACKOFF_MAX_NS);
 
 	/* The longest delay that gpe_proposer_back_off() could have set. */
 	max_backoff = 3 * (elect->backoff_ns / 2) + 2 * node->response_max_ns;
@@ -445,6 +454,10 @@ void gpe_election_check_epoch(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	bool quorate = !gpe_set_empty(clique);
 
+	GPE_ASSERT(node->n_bearers);
+	GPE_ASSERT(node->record.rec);
+	GPE_ASSERT(!node->left_cluster);
+
 	if (node->quorate != quorate)
 		node->act_node = true;
 	node->quorate = quorate;
@@ -580,6 +593,9 @@ void gpe_election_check_formation(struct gpe_node *node)
 	u64 longest_delay = max_t(u64, GPE_FORMATION_NS,
 				  GPE_REJOIN_NS + 2 * node->response_max_ns);
 	struct gpe_paths paths;
+
+	GPE_ASSERT(node->ctx.state == GPE_ST_JOINING ||
+		   node->ctx.state == GPE_ST_SUSPENDED);
 
 	/* One delayed packet may have inflated the RTO by which the delay was set. */
 	elect->form_after =

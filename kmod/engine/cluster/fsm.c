@@ -100,6 +100,10 @@ static void gpe_cluster_reset(struct gpe_node *node)
  */
 static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 {
+	GPE_ASSERT(node->ctx.state != GPE_ST_STOPPED);
+	GPE_ASSERT(gpe_rank_is(&node->ctx.ep, node->ctx.ep.self,
+			       node->ctx.cfg.id, node->ctx.inc));
+
 	node->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 
 	node->ctx.state = GPE_ST_NORMAL;
@@ -166,6 +170,11 @@ static int gpe_form_singleton(struct gpe_node *node)
 	const struct gpe_record *rec = node->record.rec;
 	int ret;
 
+	GPE_ASSERT(node->ctx.state == GPE_ST_JOINING);
+	GPE_ASSERT(!node->n_bearers);
+	if (rec)
+		GPE_ASSERT(rec->n == 1);
+
 	/* A host that has just been removed may still have a lease. */
 	if (rec && rec->unlisted_holders &&
 	    gpe_lease_past_binds(node, gpe_record_detect_max(rec) * GPE_MS)) {
@@ -187,6 +196,8 @@ static int gpe_form_singleton(struct gpe_node *node)
 void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 {
 	struct gpe_cluster *cl = node->cluster;
+
+	GPE_ASSERT(node->ctx.state != GPE_ST_STOPPED);
 
 	gpe_groups_suspend(&node->ctx);
 	if (!node->n_bearers && node->ctx.cfg.clustered)
@@ -210,6 +221,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	cl->elect.form_after =
 		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
 	gpe_detect_new_epoch(node);
+	GPE_ASSERT(!gpe_has_lease(&node->ctx));
 	gpe_paxos_arm_timer(node);
 
 	if (!node->ctx.cfg.clustered)
@@ -247,6 +259,8 @@ void gpe_cluster_lease_changed(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
 
+	GPE_ASSERT(ctx->suspended == gpe_has_lease(ctx));
+
 	/* The lease has ended. */
 	if (!ctx->suspended) {
 		gpe_groups_suspend(ctx);
@@ -260,6 +274,8 @@ void gpe_cluster_lease_changed(struct gpe_node *node)
 	if (ctx->state != GPE_ST_NORMAL || ctx->opening.active)
 		return;
 
+	GPE_ASSERT(!node->detect->lease.voted);
+	GPE_ASSERT(!node->left_cluster);
 	if (!gpe_groups_resume(ctx)) {
 		gpe_paxos_arm_timer(node);
 		return;
@@ -279,6 +295,8 @@ static int gpe_survivor_close(struct gpe_node *node, struct gpe_value *val,
 			      u32 rank)
 {
 	int ret;
+
+	GPE_ASSERT(val->closing == node->ctx.ep.epoch);
 
 	if (!gpe_set_has(val->survivors, rank) ||
 	    val->old_rank[rank] != node->ctx.ep.self ||
@@ -323,6 +341,10 @@ static int gpe_install_view(struct gpe_node *node, struct gpe_value *val,
 			    struct gpe_blob *blob, int rank)
 {
 	int ret = 0;
+
+	GPE_ASSERT(val->next.epoch > node->ctx.ep.epoch);
+	if (!val->closing)
+		GPE_ASSERT(node->ctx.suspended);
 
 	if (!gpe_speaks(&node->ctx.cfg.proto, val->next.version))
 		return -EPROTONOSUPPORT;
@@ -433,6 +455,8 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 {
 	struct gpe_value *val = &node->cluster->val;
 	int rank;
+
+	GPE_ASSERT(!val->record);
 
 	if (!gpe_cluster_needs_decision(node, closing))
 		return;
@@ -746,6 +770,8 @@ void gpe_cluster_send_install(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	u32 rank;
 
+	GPE_ASSERT(gpe_set_subset(cl->install_pending, gpe_all(&node->ctx.ep)));
+
 	if (!dec)
 		cl->install_pending = GPE_SET_NONE;
 	gpe_set_for_each(rank, cl->install_pending)
@@ -787,6 +813,15 @@ void gpe_cluster_timer(struct gpe_node *node)
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
+
+	if (node->ctx.state == GPE_ST_JOINING)
+		GPE_ASSERT(!node->ctx.ep.epoch);
+	else
+		GPE_ASSERT(node->ctx.ep.epoch);
+	if (node->left_cluster)
+		GPE_ASSERT(node->ctx.state == GPE_ST_SUSPENDED);
+	GPE_ASSERT(node->max_epoch >= node->ctx.ep.epoch);
+
 	if (node->ctx.state == GPE_ST_JOINING && !node->ctx.cfg.clustered) {
 		gpe_form_singleton(node);
 		return;
