@@ -269,6 +269,10 @@ struct gpe_record *gpe_first_record(struct gpe_node *node,
 	};
 	u32 i;
 
+	GPE_ASSERT(!node->record.rec);
+	GPE_ASSERT(n > 0);
+	GPE_ASSERT(n <= ep->n);
+
 	if (!rec)
 		return NULL;
 
@@ -323,6 +327,10 @@ int gpe_formation_record(struct gpe_node *node,
 			 const struct gpe_founders *founders,
 			 struct gpe_value *val)
 {
+	GPE_ASSERT(!val->closing);
+	GPE_ASSERT(founders->n == val->next.n);
+	GPE_ASSERT(gpe_founders_suffice(node, founders));
+
 	if (node->record.rec)
 		gpe_record_renew(node, founders, val);
 	else

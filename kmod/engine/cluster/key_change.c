@@ -127,6 +127,8 @@ static int gpe_key_mode_change(struct gpe_node *node, u32 id)
 {
 	struct gpe_ctx *ctx = &node->ctx;
 
+	GPE_ASSERT(!id || !ctx->key_id);
+
 	if (node->n_bearers)
 		return -EISCONN;
 	if (!id && ctx->n_secure)
@@ -169,6 +171,8 @@ int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 	bool in_use = ev->id == ctx->key_id;
 	int err;
 
+	GPE_ASSERT(!ctx->key_id || gpe_keyset_has(&ctx->keys, ctx->key_id));
+
 	/* A change that is in effect already succeeds. */
 	if (ev->op == GPE_KEY_ADD && accepted)
 		return 0;
@@ -195,6 +199,8 @@ int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 		return -ENOSPC;
 	if (ev->op == GPE_KEY_DEL)
 		gpe_validate_revoke(node, ev->id);
+
+	GPE_ASSERT(!ctx->key_id || gpe_keyset_has(&ctx->keys, ctx->key_id));
 
 	/* A forced change ends the step that it has replaced. */
 	node->detect->key_step.until_ns = 0;

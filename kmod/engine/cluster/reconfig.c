@@ -65,6 +65,9 @@ void gpe_record_adopt(struct gpe_node *node, struct gpe_record *rec)
 {
 	struct gpe_record_state *state = &node->record;
 
+	if (rec)
+		GPE_ASSERT(rec != state->rec);
+
 	/* Most views keep the record, which then need not be stored again. */
 	if (rec && state->rec && gpe_record_equal(rec, state->rec)) {
 		gpe_free(rec);
@@ -214,10 +217,18 @@ bool gpe_reconfig_due(const struct gpe_node *node)
 	       gpe_unlisted_holders_gone(node);
 }
 
-/* Return the record that follows this node's if gpe_reconfig_due(), or NULL for -ENOMEM. */
+/* Return the record that follows this node's, or NULL for -ENOMEM. */
 static struct gpe_record *gpe_record_next(const struct gpe_node *node)
 {
 	struct gpe_record *next;
+
+	GPE_ASSERT(gpe_reconfig_due(node));
+
+	/* Changes do not overlap, and each begins with a joint record. */
+	GPE_ASSERT(!node->record.request ||
+		   !gpe_record_is_joint(node->record.rec));
+	GPE_ASSERT(!node->record.request ||
+		   gpe_record_is_joint(node->record.request));
 
 	if (gpe_final_is_due(node))
 		return gpe_record_final(node->record.rec);
@@ -234,6 +245,9 @@ int gpe_reconfig_propose(struct gpe_node *node, struct gpe_value *val)
 {
 	struct gpe_epoch *next = &val->next;
 	bool admits = !gpe_set_equal(val->survivors, gpe_all(next));
+
+	GPE_ASSERT(val->closing == node->ctx.ep.epoch);
+	GPE_ASSERT(!val->record);
 
 	/* The newcomers were admitted under the present record, which therefore stays. */
 	if (admits || !gpe_reconfig_due(node)) {
@@ -265,6 +279,9 @@ void gpe_reconfig_alone(struct gpe_node *node)
 
 	if (node->ctx.state != GPE_ST_NORMAL || !gpe_reconfig_due(node))
 		return;
+
+	GPE_ASSERT(!node->n_bearers);
+	GPE_ASSERT(node->ctx.ep.n == 1);
 
 	next = gpe_record_next(node);
 	if (!next)
@@ -320,6 +337,7 @@ void gpe_record_stored(struct gpe_node *node)
 	if (node->record.stored)
 		return;
 
+	GPE_ASSERT(node->record.disk);
 	node->record.stored = true;
 	node->act_node = true;
 	node->ctx.pending |= GPE_PENDING_CHANGE;
@@ -518,6 +536,8 @@ int gpe_reconfig_force(struct gpe_node *node, const struct gpe_record *rec)
 		gpe_free(forced);
 		return err;
 	}
+
+	GPE_ASSERT(forced->id.generation > node->record.rec->id.generation);
 
 	/* None of its hosts may go on with an earlier record, and the others had locks. */
 	forced->provisional = forced->n > 1;
