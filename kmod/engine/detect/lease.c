@@ -152,6 +152,8 @@ static void gpe_lease_extend(struct gpe_node *node)
 	struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_epoch *ep = &ctx->ep;
 
+	GPE_ASSERT(!lease->voted);
+
 	while (ctx->lease_ns != U64_MAX) {
 		struct gpe_set grantors = gpe_set_of(ep->self);
 		u64 first_end = U64_MAX;
@@ -176,8 +178,8 @@ static void gpe_lease_extend(struct gpe_node *node)
 }
 
 /*
- * Return the end of the next request, in whole units. It is never before that of
- * an earlier request, and is after all released ones, so that its grant counts.
+ * Return the end of the next request, in whole units. It is after all released
+ * requests, so that its grant counts.
  */
 static u64 gpe_lease_request_end(const struct gpe_node *node)
 {
@@ -201,6 +203,7 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 
 	/* A request of length 0 is a release. */
 	if (gpe_lease_unwanted(node)) {
+		GPE_ASSERT(node->ctx.suspended);
 		hb->lease_until = 0;
 		hb->lease_ms = 0;
 		gpe_lease_drop(node);
@@ -208,6 +211,9 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 	}
 
 	end = gpe_lease_request_end(node);
+	GPE_ASSERT(end >= lease->requested_ns);
+	GPE_ASSERT(end > lease->void_ns);
+	GPE_ASSERT(end > node->ctx.now);
 	lease->requested_ns = end;
 	hb->lease_until = end >> GPE_LEASE_SHIFT;
 	hb->lease_ms = div_u64(end - node->ctx.now, GPE_MS) + 1;
@@ -230,6 +236,8 @@ static u64 gpe_lease_echo_time(const struct gpe_lease *lease, u32 echo)
 	u32 units_behind = (lease->requested_ns >> GPE_LEASE_SHIFT) - echo;
 	u64 behind = (u64)units_behind << GPE_LEASE_SHIFT;
 
+	GPE_ASSERT(!(lease->requested_ns & (GPE_LEASE_UNIT_NS - 1)));
+
 	if (!echo || behind >= lease->requested_ns)
 		return 0;
 	return lease->requested_ns - behind;
@@ -241,12 +249,16 @@ static void gpe_lease_hold(struct gpe_node *node, u32 rank, u64 end)
 	struct gpe_lease *lease = &node->detect->lease;
 	struct gpe_lease_peer *peer = &lease->peer[rank];
 
+	GPE_ASSERT(end <= lease->requested_ns);
+	GPE_ASSERT(!gpe_set_has(lease->omitted, node->ctx.ep.self));
+
 	if (end <= peer->held_ns)
 		return;
 
 	if (!peer->held_ns)
 		lease->confirmed++;
 	peer->held_ns = end;
+	GPE_ASSERT(lease->confirmed <= node->ctx.ep.n);
 
 	/* Count the grants only when they may have become a quorum. */
 	lease->missing -= node->ctx.ep.nodes[rank].votes[GPE_OLD];
@@ -280,6 +292,7 @@ static void gpe_lease_rx_grant(struct gpe_node *node, u32 rank,
 	if (rank != GPE_COORDINATOR || lease->confirmed != node->ctx.ep.n - 1)
 		return;
 	proxy_end = gpe_lease_echo_time(lease, hb->proxy);
+	GPE_ASSERT(proxy_end <= lease->requested_ns);
 	node->ctx.lease_ns = max(node->ctx.lease_ns, proxy_end);
 }
 
@@ -345,6 +358,10 @@ static u32 gpe_lease_proxy(const struct gpe_node *node,
 	u64 now = node->ctx.now, own_end = node->ctx.lease_ns;
 	u32 granted = peer->echo - peer->excess;
 	u64 elapsed, len;
+
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
+	GPE_ASSERT(node->ctx.state == GPE_ST_NORMAL);
+	GPE_ASSERT(peer->rx_ns <= now);
 
 	/* The lease must come from requests that have covered the peer. */
 	if (own_end <= max(now, peer->uncovered_ns))
@@ -424,6 +441,9 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 	u64 requested = hb->lease_ms * GPE_MS;
 	u64 len, end;
 
+	GPE_ASSERT(!lease->voted);
+	GPE_ASSERT(!gpe_set_has(lease->omitted, p->view_rank));
+
 	/* If the node has entered the epoch later, it has missed our request. */
 	if (!peer->number && gpe_lease_is_ending(node))
 		lease->urgent = true;
@@ -436,6 +456,7 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 
 	/* This node must be able to wait out the grant even after a restart. */
 	len = min(requested, gpe_lease_max(node));
+	GPE_ASSERT(len <= gpe_lease_limit(node));
 	end = node->ctx.now + gpe_grant_len(len);
 	peer->granted_ns = max(peer->granted_ns, end);
 	peer->released = false;
@@ -506,6 +527,8 @@ void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 	struct gpe_lease *lease = &node->detect->lease;
 
 	if (formation) {
+		GPE_ASSERT(!gpe_has_lease(&node->ctx));
+
 		/* It continues without all members, even of its own nodes. */
 		lease->omitted = gpe_all(&node->ctx.ep);
 		lease->forming = !gpe_formation_complete(node, next);
@@ -540,6 +563,8 @@ bool gpe_lease_binds(const struct gpe_node *node)
 	u64 now = node->ctx.now;
 	u32 rank;
 
+	GPE_ASSERT(gpe_set_subset(lease->omitted, gpe_all(&node->ctx.ep)));
+
 	gpe_set_for_each(rank, lease->omitted)
 		if (!lease->peer[rank].released &&
 		    now < lease->peer[rank].granted_ns)
@@ -553,6 +578,8 @@ bool gpe_lease_binds(const struct gpe_node *node)
 void gpe_lease_voted(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
+
+	GPE_ASSERT(!gpe_lease_binds(node));
 
 	node->detect->lease.voted = true;
 
@@ -623,4 +650,7 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 	for (rank = 0; rank < ctx->ep.n; rank++)
 		gpe_lease_open_peer(node, rank);
 	gpe_lease_extend(node);
+
+	if (ctx->lease_ns == U64_MAX && ctx->ep.n > 1)
+		GPE_ASSERT(gpe_quorum(&ctx->ep, gpe_set_of(ctx->ep.self)));
 }
