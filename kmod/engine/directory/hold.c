@@ -95,6 +95,7 @@ static void gpe_holds_del(struct gpe_holds *holds,
 {
 	struct gpe_absent_holder *rec = *link;
 
+	GPE_ASSERT(holds->n > 0);
 	*link = rec->next;
 	holds->n--;
 	gpe_free(rec);
@@ -126,6 +127,7 @@ void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec,
 		copy->next = holds->first;
 		holds->first = copy;
 		holds->n++;
+		GPE_ASSERT(holds->n <= GPE_ABSENT_HOLDERS_MAX);
 		return;
 	}
 
@@ -150,6 +152,9 @@ static void gpe_holds_add_member(struct gpe_node *node,
 		.pid = ident->pid,
 		.count = ident->hold.count,
 	};
+
+	GPE_ASSERT(ident->hold.count);
+	GPE_ASSERT(gpe_addr_rank(&node->ctx, &m->addr) < 0);
 
 	gpe_holds_add(node, &rec, gpe_record_share(grp, m));
 }
@@ -267,6 +272,8 @@ void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp)
 	bool forces = false;
 	u32 i;
 
+	GPE_ASSERT(view->n_joined <= view->n);
+
 	for (i = view->n - view->n_joined; i < view->n; i++) {
 		struct gpe_hold hold = gpe_hold_of(&view->m[i]);
 
@@ -318,12 +325,16 @@ void gpe_holds_drop(struct gpe_node *node)
 				gpe_join_is_recorded(&node->ctx, loc);
 
 	gpe_holds_prune(holds, GPE_FOREVER, true);
+	GPE_ASSERT(!holds->first);
+	GPE_ASSERT(!holds->n);
 	gpe_overflow_prune(&holds->overflow, GPE_FOREVER);
 	memset(holds, 0, sizeof(*holds));
 }
 
 void gpe_holds_formed(struct gpe_node *node)
 {
+	GPE_ASSERT(!node->dir.holds.n);
+
 	node->dir.holds.formed_ns = node->ctx.now;
 	node->dir.holds.incomplete = true;
 }

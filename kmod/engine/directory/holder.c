@@ -50,6 +50,8 @@ static void gpe_holder_lose(struct gpe_holder *h, u64 now)
 {
 	u64 lost = h->outage_end ? min(h->outage_end, now) : now;
 
+	GPE_ASSERT(!h->stop_end);
+
 	h->stop_end = lost + h->times.stop_ms * GPE_MS;
 	h->leave_at = h->stop_end + GPE_HOLD_MARGIN_MS * GPE_MS;
 }
@@ -60,6 +62,7 @@ static bool gpe_holder_survives(struct gpe_holder *h,
 {
 	/* The others cannot wait out the tolerance of a holder that they may not know. */
 	if (state->interrupted && !h->outage_end) {
+		GPE_ASSERT(state->lease_end_ns <= now);
 		h->outage_end = max(state->lease_end_ns, 1ULL);
 		if (state->recorded)
 			h->outage_end += h->times.tolerance_ms * GPE_MS;
@@ -94,6 +97,11 @@ u64 gpe_holder_check(struct gpe_holder *h, struct gpe_node *node,
 		h->stop_end = min(h->stop_end, now);
 		h->leave_at = min(h->leave_at, now);
 	}
+
+	/* Without a lease, a holder goes on only within its tolerance. */
+	if (state.interrupted && !h->stop_end)
+		GPE_ASSERT(now < h->outage_end);
+	GPE_ASSERT(h->stop_end <= h->leave_at);
 
 	if (h->stop_end)
 		return h->leave_at;
