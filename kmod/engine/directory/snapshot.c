@@ -410,6 +410,10 @@ static int gpe_snap_get_members(struct gpe_snap_in *in,
 
 		if (!w || !in->len || be16_to_cpu(w->rank) >= ctx->ep.n)
 			return -EINVAL;
+
+		/* No valid log entry could name such a member. */
+		if (!w->port)
+			return -EINVAL;
 		m->addr = gpe_addr_at(ctx, be16_to_cpu(w->rank),
 				      be32_to_cpu(w->port));
 

@@ -149,6 +149,7 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ GROUP + 95, 1, '7', 1 },
 		{ GROUP + 96, 2, 1, 0 }, /* rank of its node */
 		{ GROUP + 98, 4, 77, 1 }, /* port */
+		{ GROUP + 98, 4, 0, 0 },
 		{ GROUP + 102, 1, 0, 0 }, /* identity: too short */
 		{ GROUP + 102, 1, 11, 0 },
 		{ GROUP + 102, 1, 12, 0 },
