@@ -47,6 +47,9 @@ static bool gpe_report_stream(struct gpe_cut *entry, struct gpe_region *rgn,
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
 
+	GPE_ASSERT(s->stable <= s->cum);
+	GPE_ASSERT(s->next <= s->cum + 1);
+
 	*entry = (struct gpe_cut){
 		.region = gpe_region_id(rgn),
 		.seq = s->cum,
@@ -68,6 +71,8 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 	struct gpe_region *rgn;
 	struct gpe_cut entry;
 	u32 rank, n = 0;
+
+	GPE_ASSERT(!ctx->opening.active);
 
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		gpe_set_for_each(rank, rgn->mask) {
@@ -151,6 +156,8 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	struct gpe_region *rgn;
 	int err;
 	u32 i;
+
+	GPE_ASSERT(!ctx->opening.active);
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_cut_at_stable(rgn);
@@ -266,6 +273,8 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
+	GPE_ASSERT(ctx->state != GPE_ST_NORMAL);
+
 	if (ctx->now < rgn->fetch.next_at)
 		return true;
 

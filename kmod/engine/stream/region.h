@@ -546,6 +546,9 @@ static inline void gpe_region_quickack(struct gpe_ctx *ctx,
 				       struct gpe_region *rgn,
 				       struct gpe_stream *s)
 {
+	GPE_ASSERT(s != rgn->own);
+	GPE_ASSERT(s != &rgn->unused);
+
 	s->ack_due = true;
 	gpe_set_add(&rgn->ack_streams, s->rank);
 	gpe_region_schedule(ctx, rgn);

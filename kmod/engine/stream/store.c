@@ -99,11 +99,16 @@ static void gpe_window_release(struct gpe_region *rgn,
 			       const struct gpe_msg *msg)
 {
 	if (gpe_item_is_ctl(msg->type)) {
+		GPE_ASSERT(rgn->inflight_ctl);
 		rgn->inflight_ctl--;
 	} else if (msg->type == GPE_IT_CHUNK) {
+		GPE_ASSERT(rgn->inflight_chunk >= msg->n_frags);
+		GPE_ASSERT(rgn->inflight_bytes >= msg->len);
 		rgn->inflight_chunk -= msg->n_frags;
 		rgn->inflight_bytes -= msg->len;
 	} else {
+		GPE_ASSERT(rgn->inflight_data >= msg->n_frags);
+		GPE_ASSERT(rgn->inflight_bytes >= msg->len);
 		rgn->inflight_data -= msg->n_frags;
 		rgn->inflight_bytes -= msg->len;
 	}
@@ -115,6 +120,9 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u64 committed = gpe_commit_point(rgn, s);
 	bool own = s == rgn->own;
 	u64 index = s->stable_index;
+
+	GPE_ASSERT(committed <= s->stable);
+	GPE_ASSERT(s->stable <= s->cum);
 
 	while (!list_empty(&s->msgs)) {
 		struct gpe_msg *msg = gpe_msg_first(s);
@@ -141,6 +149,8 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 u64 gpe_stream_applied(const struct gpe_region *rgn, struct gpe_stream *s)
 {
+	GPE_ASSERT(s->next <= s->cum + 1);
+
 	/* Holds and donors wait only until a log entry cannot be lost. */
 	if (rgn->dir)
 		return s->cum;
@@ -190,12 +200,16 @@ void gpe_stream_advance(struct gpe_stream *s)
 		if (msg && msg->first_seq != s->cum + 1)
 			break;
 	}
+
+	GPE_ASSERT(s->cum <= s->top);
 }
 
 u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 		    u32 max)
 {
 	u32 n = 0;
+
+	GPE_ASSERT(seq > s->cum);
 
 	while (seq <= to && n < max) {
 		struct gpe_msg *msg = gpe_msg_floor(s, seq);

@@ -60,7 +60,13 @@ static inline struct gpe_msg *gpe_msg_follow(struct gpe_stream *s,
 static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
 				  struct gpe_msg *msg)
 {
+	if (before)
+		GPE_ASSERT(gpe_msg_last_seq(before) < msg->first_seq);
+
 	list_add(&msg->seq, before ? &before->seq : &s->msgs);
+	GPE_ASSERT(msg == gpe_msg_last(s) ||
+		   gpe_msg_last_seq(msg) < gpe_msg_next(s, msg)->first_seq);
+
 	/* The next lookup will be for this message or its predecessor. */
 	if (!s->hint)
 		s->hint = msg;
@@ -79,6 +85,7 @@ static inline struct gpe_msg *gpe_stream_next(struct gpe_stream *s,
 	struct gpe_msg *msg;
 
 	if (done) {
+		GPE_ASSERT(done->first_seq == s->next);
 		done->dispatched = true;
 		s->next = gpe_msg_last_seq(done) + 1;
 		msg = gpe_msg_next(s, done);
@@ -88,6 +95,10 @@ static inline struct gpe_msg *gpe_stream_next(struct gpe_stream *s,
 
 	if (!msg || gpe_msg_last_seq(msg) > end)
 		return NULL;
+
+	GPE_ASSERT(msg->first_seq == s->next);
+	GPE_ASSERT(msg->n_received == msg->n_frags);
+	GPE_ASSERT(!msg->dispatched);
 	return msg;
 }
 

@@ -184,7 +184,10 @@ static void gpe_stream_trim__stable_and_dispatched(void **state)
 	a = add(1, 2, 3);
 	b = add(3, 1, 1);
 	c = add(4, 1, 1);
+	stream.cum = 4;
 	stream.stable = 4;
+	rgn.inflight_data = 4;
+	rgn.inflight_bytes = a->len;
 	rgn.commit.point = 1;
 	a->dispatched = true;
 	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
