@@ -84,6 +84,8 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	gpe_set_for_each(rank, rgn->receivers)
 		stable = min(stable, gpe_ack_of(rgn, rank)->cum);
+	GPE_ASSERT(stable >= own->stable);
+	GPE_ASSERT(stable < rgn->tx_next);
 	if (stable <= own->stable)
 		return;
 
@@ -106,10 +108,13 @@ static void gpe_commit_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u64 point = rgn->own->stable;
 	u32 rank;
 
+	GPE_ASSERT(commit->point <= rgn->own->stable);
+
 	if (point == commit->point)
 		return;
 	gpe_set_for_each(rank, rgn->receivers)
 		point = min(point, gpe_ack_of(rgn, rank)->applied);
+	GPE_ASSERT(point >= commit->point);
 	if (point <= commit->point)
 		return;
 
@@ -217,6 +222,8 @@ static void gpe_commit_await(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_commit_request(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			struct gpe_stream *s, u64 seq)
 {
+	GPE_ASSERT(seq <= s->cum);
+
 	if (s == rgn->own) {
 		gpe_commit_await(ctx, rgn, seq);
 	} else if (s->stable < seq) {
@@ -264,6 +271,8 @@ void gpe_ack_implicit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	u64 seq = s->safe_end;
 
+	GPE_ASSERT(seq < s->next);
+
 	s->safe_end = 0;
 	if (s == rgn->own) {
 		gpe_ack_for_all(ctx, rgn, seq);
@@ -287,6 +296,8 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	bool progress = ack->stable > pa->stable || ack->cum > pa->cum ||
 			ack->applied > pa->applied;
 
+	GPE_ASSERT(ack->cum < rgn->tx_next);
+
 	if (ack->by_tree)
 		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
 
@@ -304,6 +315,8 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 			gpe_tree_check_tail(ctx, rgn, ack->cum);
 	}
 
+	GPE_ASSERT(pa->applied <= pa->cum);
+	GPE_ASSERT(pa->stable <= pa->cum);
 	gpe_commit_update(ctx, rgn);
 
 	/* The node that waits may have more items than the rest of its subtree. */

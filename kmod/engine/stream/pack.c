@@ -80,10 +80,12 @@ void gpe_pack(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			return;
 	}
 
+	GPE_ASSERT(packing->bytes + first_hdr < room);
 	first_len = room - packing->bytes - first_hdr;
 	msg->frag_len = room - GPE_LEN(cont);
 	msg->shift = msg->frag_len - first_len;
 	msg->n_frags = DIV_ROUND_UP(msg->len + msg->shift, msg->frag_len);
+	GPE_ASSERT(msg->n_frags > 1);
 
 	/* The last fragment begins the datagram that the next message continues. */
 	last_off = gpe_frag_off(msg->n_frags - 1, msg->frag_len, msg->shift);

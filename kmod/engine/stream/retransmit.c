@@ -106,6 +106,9 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	if (!gpe_nack_due(ctx, rgn, s))
 		return 0;
 
+	GPE_ASSERT(s->cum < s->nack_high);
+	GPE_ASSERT(s->nack_high <= s->top);
+
 	/* Newer gaps may be due to reordering, and wait for the next NACK. */
 	n = gpe_stream_gaps(s, s->cum + 1, s->nack_high, r, GPE_NACKS_MAX);
 	s->nack_covered = s->nack_high;
@@ -136,6 +139,11 @@ void gpe_rtx_add(struct gpe_region *rgn, u32 rank, u64 from, u64 to, u32 origin)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 	struct gpe_rtx_range *range;
+
+	GPE_ASSERT(from <= to);
+	GPE_ASSERT(rank != rgn->self);
+	GPE_ASSERT(gpe_stream(rgn, rank) != &rgn->unused);
+	GPE_ASSERT(gpe_set_has(rgn->mask, origin));
 
 	gpe_set_add(&rgn->rtx_to, rank);
 
