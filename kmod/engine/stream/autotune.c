@@ -109,6 +109,8 @@ static u32 gpe_item_bytes(const struct gpe_region *rgn)
  */
 static void gpe_capacity_set(struct gpe_region *rgn, u32 items, u32 bytes)
 {
+	GPE_ASSERT(items <= GPE_WINDOW_MAX);
+
 	rgn->capacity.items = items;
 	rgn->capacity.bytes = min(bytes, items * gpe_item_bytes(rgn));
 }
@@ -163,6 +165,8 @@ static u32 gpe_window_pace_item_ns(const struct gpe_region *rgn)
 	u32 outstanding = rgn->own->top - rgn->own->stable;
 	u32 rtt = min_t(u64, rgn->capacity.base_rtt_ns, GPE_RTT_MAX_NS / 4);
 
+	GPE_ASSERT(outstanding);
+
 	return max(rtt / 5 * 4 / outstanding, 1U);
 }
 
@@ -183,6 +187,9 @@ u64 gpe_window_pace_limit(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 last)
 {
 	u32 item_ns, burst_items, allowed;
 	u64 burst_ns, ahead_ns, full_at;
+
+	GPE_ASSERT(rgn->tx_next <= last);
+	GPE_ASSERT(last <= rgn->own->top);
 
 	if (likely(!gpe_window_pace_applies(rgn)))
 		return last;
@@ -225,6 +232,8 @@ u32 gpe_read_rate_sample(const struct gpe_ctx *ctx, struct gpe_read_rate *rate,
 	u64 elapsed = max(ctx->now - rate->since_ns, 1ULL);
 	u32 rounded = 1;
 	u64 bytes;
+
+	GPE_ASSERT(ctx->now >= rate->end_ns);
 
 	/* The bounds prevent an overflow. */
 	period_ns = min_t(u64, period_ns, GPE_RTT_MAX_NS);

@@ -64,6 +64,8 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	struct gpe_rtx_timer *t = &rgn->rtx;
 
+	GPE_ASSERT(t->rtt_seq < rgn->tx_next);
+
 	t->rtt_seq = 0;
 	t->rtt_sent = ctx->now;
 
@@ -90,6 +92,8 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 void gpe_cc_restart(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
+	GPE_ASSERT(rgn->own->stable == rgn->tx_next - 1);
+
 	if (ctx->now - rgn->rtx.rtt_sent < GPE_CC_IDLE_NS)
 		return;
 
@@ -134,6 +138,10 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 	bool queued = t->rtt_seq &&
 		      gpe_cc_queued(ctx, rgn, rtt, GPE_QUEUE_SHARE);
 	bool round_over = t->rtt_seq && to >= t->rtt_seq;
+
+	GPE_ASSERT(from < to);
+	GPE_ASSERT(to < rgn->tx_next);
+	GPE_ASSERT(cc->cwnd >= GPE_CWND_MIN);
 
 	cc->timeouts = 0;
 	if (round_over) {
@@ -237,6 +245,8 @@ void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	struct gpe_cc *cc = &rgn->cc;
 	u32 used = cc->cwnd;
 
+	GPE_ASSERT(seq < rgn->tx_next);
+
 	gpe_cc_retime(ctx, rgn, seq);
 
 	if (gpe_set_has(rgn->tree.listeners.nodes, rank) &&
@@ -265,6 +275,8 @@ void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 
 void gpe_cc_timeout(struct gpe_region *rgn)
 {
+	GPE_ASSERT(rgn->own->stable < rgn->tx_next - 1);
+
 	/* The ACK may now be the reply to a poll, which would inflate the RTO. */
 	rgn->rtx.rtt_polled = true;
 

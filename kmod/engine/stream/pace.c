@@ -63,6 +63,8 @@ enum {
 /* Return the rate of @bytes in @ns, in bytes/s. */
 static u64 gpe_pace_rate(u64 bytes, u64 ns)
 {
+	GPE_ASSERT(ns);
+
 	return div64_u64(bytes * 1000 * GPE_MS, ns);
 }
 
@@ -90,6 +92,7 @@ u64 gpe_pace_sent(struct gpe_ctx *ctx, struct gpe_set ranks, u32 bytes)
 		if (!gpe_pace_limited(ctx, rank))
 			continue;
 
+		GPE_ASSERT(p->rate >= GPE_PACE_MIN);
 		p->datagram_max = max(p->datagram_max, bytes);
 
 		/* Each flow waits for all that was sent before: round robin. */
@@ -283,6 +286,9 @@ static void gpe_lossy_acked(struct gpe_pace *p, u64 upto, bool queued)
 	u64 acked = upto - p->lossy_acked;
 	u64 window = p->lossy_window;
 
+	GPE_ASSERT(upto > p->lossy_acked);
+	GPE_ASSERT(upto <= p->lossy_bytes);
+
 	p->lossy_acked = upto;
 
 	/* A window that is mostly unused has not been tested (RFC 7661). */
@@ -370,11 +376,15 @@ static void gpe_pace_update_random_loss(struct gpe_pace *p,
 			      gpe_pace_gain(p, p->sample_ns) <
 				      GPE_PACE_GAIN_LOW;
 
+	GPE_ASSERT(s->lost <= s->sent);
+
 	if (below_capacity && loss > p->random_loss &&
 	    loss <= GPE_PACE_RANDOM_MAX)
 		p->random_loss += (loss - p->random_loss) / 4;
 	else if (loss < p->random_loss / 2)
 		p->random_loss -= max_t(u32, p->random_loss / 16, 1);
+
+	GPE_ASSERT(p->random_loss <= GPE_PACE_RANDOM_MAX);
 }
 
 /* Return the rate that has arrived, by a reply that reports @rx_bytes. */
@@ -456,6 +466,9 @@ static bool gpe_pace_evaluate(struct gpe_ctx *ctx, u32 rank,
 		.queued = queued,
 	};
 	bool limited, complete;
+
+	GPE_ASSERT(r->tx_bytes >= p->sample.tx_bytes);
+	GPE_ASSERT(r->tx_bytes <= p->tx_bytes);
 
 	/* Discard a sample that spans an outage or idle time. */
 	if (!gpe_set_has(ctx->paced, rank) &&

@@ -113,6 +113,7 @@ static void gpe_read_rate_sample__scales_to_the_period(void **state)
 	assert_int_equal(gpe_read_rate_sample(&ctx, &rate, RTT), 1 << 21);
 	assert_int_equal(rate.end_ns, ctx.now + RTT);
 
+	ctx.now = rate.end_ns;
 	rate.bytes = U64_MAX;
 	assert_int_equal(gpe_read_rate_sample(&ctx, &rate, U64_MAX),
 			 GPE_BUFFER_MAX);
