@@ -37,6 +37,9 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 		gpe_region_get(&node->ctx, gpe_all(&node->ctx.ep), true);
 	struct gpe_msg *msg;
 
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
+	GPE_ASSERT(gpe_data_enabled(&node->ctx));
+
 	if (!dir || !gpe_region_has_window(dir, true) || gpe_log_busy(node))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
@@ -45,6 +48,10 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 	entry->index = ++node->dir.log_out;
 	msg->inl_len = gpe_log_encode(entry, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
+	GPE_ASSERT(msg->first_seq == entry->index);
+
+	/* The other nodes would drop an invalid entry, and wait for it forever. */
+	GPE_ASSERT(gpe_log_check(msg->inl, msg->inl_len));
 
 	/* Apply the entry now, since the next entry depends on its result. */
 	gpe_log_poll(node);
@@ -61,6 +68,7 @@ static u32 gpe_batch_find_ident(const struct gpe_log_entry *entry,
 	while (at < entry->ident_len &&
 	       memcmp(entry->ident + at, ident, 1 + ident[0]))
 		at += 1 + entry->ident[at];
+	GPE_ASSERT(at <= entry->ident_len);
 	return at;
 }
 
@@ -120,6 +128,9 @@ static bool gpe_batch_put(struct gpe_log_entry *entry,
 	if (size > GPE_INLINE_MAX)
 		return false;
 
+	GPE_ASSERT(entry->n < ARRAY_SIZE(entry->range));
+	GPE_ASSERT(entry->ident_len + new_ident_len <= sizeof(entry->ident));
+
 	if (new_ident_len)
 		memcpy(entry->ident + entry->ident_len, ident, new_ident_len);
 	entry->ident_len += new_ident_len;
@@ -146,6 +157,8 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 bool gpe_group_full(const struct gpe_group *grp, u8 op, enum gpe_share share)
 {
 	u32 batched = grp->batch[op - 1] ? grp->batch[op - 1]->members : 0;
+
+	GPE_ASSERT(gpe_op_enters(op));
 
 	if (op == GPE_OP_CONNECT)
 		return grp->latest->n_clients + batched >=
@@ -186,10 +199,14 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 {
 	struct gpe_log_entry **entry = &grp->batch[op - 1];
 
-	/* If the batch is full, write it, which empties its slot. */
+	GPE_ASSERT(gpe_op_enters(op) || op == GPE_OP_LEAVE);
+	GPE_ASSERT(!*entry || !list_empty(&grp->batch_link));
+
+	/* If the batch is full, write it. */
 	if (*entry && !gpe_batch_put(*entry, *range, ident)) {
 		if (!gpe_batch_write(node, grp) || grp->dead)
 			return false;
+		GPE_ASSERT(!*entry);
 	}
 
 	if (!*entry) {
@@ -230,8 +247,11 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 		if (!gpe_log_write(node, *entry))
 			return false;
 
-		if (gpe_op_enters(i + 1))
+		if (gpe_op_enters(i + 1)) {
+			GPE_ASSERT(node->dir.quotas.joining >=
+				   (*entry)->members);
 			node->dir.quotas.joining -= (*entry)->members;
+		}
 		gpe_cell_put(&node->ctx, *entry);
 		*entry = NULL;
 	}

@@ -78,6 +78,9 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 {
 	u32 i, j, room, n = 0;
 
+	GPE_ASSERT(old->n <= GPE_MEMBERS_MAX);
+	GPE_ASSERT(old->n_clients <= GPE_CLIENTS_MAX);
+
 	/* A range must be on a known node, and not overlap an earlier range. */
 	for (i = 0; i < entry->n; i++) {
 		struct gpe_port_range *range = &entry->range[i];
@@ -129,6 +132,9 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 	struct gpe_ident *ident = NULL;
 	struct gpe_member *m;
 	u32 i;
+
+	GPE_ASSERT(range->rank < node->ctx.ep.n);
+	GPE_ASSERT(n + range->extra < gpe_participants(view));
 
 	if (bytes) {
 		/*
@@ -270,6 +276,9 @@ static void gpe_members_partition(const struct gpe_ctx *ctx,
 		left->reason = reason;
 		left++;
 	}
+
+	/* Both parts are filled exactly. */
+	GPE_ASSERT(left == to + (n - n_stay));
 }
 
 int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
@@ -327,6 +336,8 @@ static int gpe_view_for_xfer(const struct gpe_ctx *ctx,
 {
 	struct gpe_port_range *pair;
 	bool any = false;
+
+	GPE_ASSERT(entry->n % 2 == 0);
 
 	for (pair = entry->range; pair < entry->range + entry->n; pair += 2) {
 		if (gpe_range_is_member(ctx, old, pair) &&
@@ -503,6 +514,9 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 {
 	struct list_head recs;
 	int ret = -ENOMEM;
+
+	GPE_ASSERT(view->stamp.epoch == node->ctx.ep.epoch);
+	GPE_ASSERT(view->stamp.seq == entry->index);
 
 	/* A joining node is not in the closing epoch, and delivers nothing from it. */
 	if (gpe_is_replaying(node)) {
@@ -716,6 +730,10 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 		return GPE_DISPATCHED;
 	}
 
+	/* The coordinator writes no entry before it has applied the previous one. */
+	GPE_ASSERT(!gpe_is_coordinator(&node->ctx) ||
+		   entry.index == node->dir.log_out);
+
 	if (gpe_log_apply(node, &entry)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		gpe_dir_retry(node);
@@ -781,6 +799,9 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index)
 	u32 self = node->ctx.ep.self;
 	struct gpe_log_entry entry;
 	int ret;
+
+	/* Without regions, the entry can neither send nor deliver anything. */
+	GPE_ASSERT(list_empty(&node->ctx.regions.list));
 
 	if (!gpe_log_check(inl, len))
 		return -EINVAL;

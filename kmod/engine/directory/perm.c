@@ -160,6 +160,8 @@ bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	};
 	int err;
 
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
+
 	/* All members of a node ask for the adoption when it gets the rule. */
 	if (req->reason == GPE_PERM_MANAGE && !req->props.perm.closing &&
 	    grp->props.perm.managed)
@@ -192,6 +194,8 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 	const struct gpe_perm *to = &entry->props.perm;
 	struct gpe_perm *perm = &grp->props.perm;
 	struct gpe_local *victim = NULL;
+
+	GPE_ASSERT(entry->n == 1 || entry->n == 2);
 
 	/*
 	 * An eviction only marks the victim, whose own node then requests the

@@ -35,6 +35,12 @@ void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view, int by)
 		if (rank < 0)
 			continue;
 
+		if (by < 0) {
+			GPE_ASSERT(i || quotas->node[rank].groups);
+			GPE_ASSERT(quotas->node[rank].members);
+			GPE_ASSERT(quotas->members);
+		}
+
 		/* A group is charged to the node of its most senior member. */
 		if (!i)
 			quotas->node[rank].groups += by;
@@ -55,6 +61,8 @@ bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create,
 {
 	const struct gpe_quotas *quotas = &node->dir.quotas;
 	u32 members = quotas->node[rank].members;
+
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
 
 	if (members >= GPE_LOCALS_MAX)
 		return false;

@@ -235,6 +235,8 @@ bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 	struct gpe_msg *msg = gpe_msg_new(&node->ctx, GPE_IT_REJECT);
 	struct gpe_w_reject *w;
 
+	GPE_ASSERT(err < 0);
+
 	if (!msg)
 		return false;
 
@@ -487,6 +489,9 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	};
 	struct gpe_group *grp;
 
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
+	GPE_ASSERT(rank < node->ctx.ep.n);
+
 	if (gpe_log_busy(node))
 		return false;
 
@@ -515,7 +520,8 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 					  req->reason);
 	case GPE_OP_BULK:
 		return gpe_class_request(node, grp);
-	default: /* GPE_OP_PERM: validation admits no other op */
+	default:
+		GPE_ASSERT(req->op == GPE_OP_PERM);
 		return gpe_perm_request(node, grp, rank, req);
 	}
 }
@@ -707,6 +713,7 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		gpe_join_request_fill(loc, req);
 		loc->state = GPE_LS_JOIN_SENT;
 	} else if (loc->state != GPE_LS_JOINED) {
+		GPE_ASSERT(loc->state == GPE_LS_LEAVE_DUE);
 		req->op = GPE_OP_LEAVE;
 		req->reason = loc->reason;
 		loc->state = GPE_LS_LEAVE_SENT;
@@ -722,9 +729,11 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		req->op = GPE_OP_BULK;
 		loc->bulk_due = false;
 	} else if (loc->xfer_state == GPE_LX_REQ_DUE) {
+		GPE_ASSERT(!loc->following);
 		gpe_state_request_fill(loc, req);
 		loc->xfer_state = GPE_LX_REQ_SENT;
 	} else {
+		GPE_ASSERT(loc->xfer_state == GPE_LX_DONE_DUE);
 		req->op = GPE_OP_XFER_END;
 		req->reason = GPE_XFER_END_OK;
 		loc->xfer_state = GPE_LX_DONE_SENT;
@@ -745,6 +754,8 @@ static void gpe_local_next_request(struct gpe_local *loc,
 bool gpe_request_send(struct gpe_node *node, struct gpe_request *req)
 {
 	u8 w[GPE_INLINE_MAX];
+
+	GPE_ASSERT(gpe_data_enabled(&node->ctx));
 
 	if (gpe_is_coordinator(&node->ctx))
 		return gpe_dir_handle_request(node, 0, req);
@@ -923,6 +934,8 @@ static void gpe_floor_output(struct gpe_node *node)
 	struct gpe_floor *floor = &node->dir.floor;
 	struct gpe_region *rgn;
 	struct gpe_stage *st;
+
+	GPE_ASSERT(floor->next);
 
 	list_for_each_entry(rgn, &node->ctx.regions.list, all) {
 		st = list_first_entry_or_null(&rgn->closing, struct gpe_stage,
