@@ -86,6 +86,7 @@ void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 					 GPE_FOREVER);
 			return;
 		}
+		GPE_ASSERT(absent->n < GPE_ABSENT_MAX);
 		absent->donor[absent->n++] = new;
 	}
 }
@@ -113,6 +114,7 @@ void gpe_absent_clear(struct gpe_node *node)
 	gpe_work_add(&node->ctx, absent->overflow.n / GPE_WORK_ENTRIES);
 	gpe_overflow_prune(&absent->overflow, GPE_FOREVER);
 	absent->n = 0;
+	GPE_ASSERT(!gpe_absent_any(absent));
 }
 
 static bool gpe_epoch_has_id(const struct gpe_epoch *ep, u32 id)
@@ -140,6 +142,8 @@ void gpe_barrier_start(struct gpe_node *node)
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 votes = ep->record_votes[GPE_OLD];
+
+	GPE_ASSERT(!node->ctx.opening.active);
 
 	barrier->active = gpe_barrier_needed(node);
 	barrier->report_due = barrier->active;
@@ -208,6 +212,8 @@ static u64 gpe_barrier_result(const struct gpe_node *node)
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 votes = gpe_votes(ep, gpe_all(ep));
 
+	GPE_ASSERT(gpe_set_empty(node->dir.barrier.missing));
+
 	if (votes >= node->dir.absent.record_votes)
 		return GPE_BARRIER_COMPLETE;
 	if (votes >= ep->record_votes[GPE_OLD] || node->dir.barrier.forget)
@@ -255,6 +261,8 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 {
 	struct gpe_absent *absent = &node->dir.absent;
 	struct gpe_group *grp;
+
+	GPE_ASSERT(result <= GPE_BARRIER_FORCED);
 
 	/* Every lock holder that is left is in the view of its group again. */
 	if (gpe_holds_await_barrier(node))

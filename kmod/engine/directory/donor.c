@@ -233,6 +233,8 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 		skip--;
 	}
 	replica->n_recipients++;
+	GPE_ASSERT(replica->n_recipients <=
+		   gpe_props_max_recipients(&xfer->grp->props));
 	return replica;
 }
 
@@ -243,6 +245,9 @@ static void gpe_recipient_put(const struct gpe_node *node,
 			      const struct gpe_addr *donor)
 {
 	struct gpe_port_range *pair = &entry->range[entry->n];
+
+	GPE_ASSERT(entry->n % 2 == 0);
+	GPE_ASSERT(entry->n / 2 < GPE_RECIPIENTS_PER_ENTRY);
 
 	pair[0].port = xreq->addr.port;
 	pair[0].rank = xreq->rank;
@@ -280,6 +285,9 @@ static bool gpe_transfer_put(struct gpe_node *node, struct gpe_xfer_group *xfer,
 
 	if (!donor)
 		return false;
+
+	GPE_ASSERT(donor->synced);
+	GPE_ASSERT(donor->can_donate);
 
 	memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
 	gpe_recipient_put(node, entry, xreq, GPE_XFER_FROM_DONOR, &donor->addr);
@@ -376,6 +384,9 @@ static void gpe_donor_none(struct gpe_node *node, struct gpe_xfer_group *xfer,
 		return;
 	}
 	if (chosen) {
+		GPE_ASSERT(chosen->can_donate);
+		GPE_ASSERT(!(chosen->flags & GPE_REQ_PASSIVE));
+
 		kind = chosen->version.history[0].id ? GPE_XFER_KEEP :
 						       GPE_XFER_INITIAL;
 		gpe_recipient_put(node, entry, chosen,
@@ -435,6 +446,8 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 static bool gpe_xfer_reqs_write(struct gpe_node *node,
 				struct gpe_xfer_group *xfer)
 {
+	GPE_ASSERT(gpe_is_coordinator(&node->ctx));
+
 	while (!list_empty(&xfer->reqs)) {
 		struct gpe_log_entry entry = {
 			.op = GPE_OP_XFER,

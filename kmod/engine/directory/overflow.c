@@ -70,6 +70,8 @@ static struct gpe_overflow_name *gpe_overflow_get(struct gpe_overflow *set,
 static void gpe_overflow_erase(struct gpe_overflow *set,
 			       struct gpe_overflow_name *name)
 {
+	GPE_ASSERT(set->n);
+
 	rb_erase(&name->rb, &set->names);
 	set->n--;
 	gpe_free(name);
@@ -124,6 +126,7 @@ void gpe_overflow_prune(struct gpe_overflow *set, u64 time)
 	struct gpe_overflow_name *name, *next;
 
 	for (name = gpe_overflow_next(set, NULL); name; name = next) {
+		GPE_ASSERT(name->until_ns <= set->last_until_ns);
 		next = gpe_overflow_next(set, name);
 		if (name->until_ns <= time)
 			gpe_overflow_erase(set, name);
@@ -133,6 +136,9 @@ void gpe_overflow_prune(struct gpe_overflow *set, u64 time)
 		set->all_until_ns = 0;
 	if (set->last_until_ns <= time)
 		set->last_until_ns = 0;
+
+	GPE_ASSERT(set->all_until_ns <= set->last_until_ns);
+	GPE_ASSERT(set->last_until_ns || !set->n);
 }
 
 bool gpe_overflow_allows(const struct gpe_overflow *set, enum gpe_share share,
