@@ -44,6 +44,8 @@
 /* Reset the per-epoch state of the directory: requests, batches and log indexes. */
 static void gpe_epoch_clear(struct gpe_node *node)
 {
+	GPE_ASSERT(list_empty(&node->ctx.regions.list));
+
 	gpe_msgs_drop(&node->ctx, &node->ctx.reqs);
 	gpe_msgs_drop(&node->ctx, &node->dir.rejects);
 	gpe_msgs_drop(&node->ctx, &node->ctx.rejected);
@@ -91,9 +93,12 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 	struct gpe_ctx *ctx = &node->ctx;
 	struct gpe_msg *msg, *next;
 
+	GPE_ASSERT(ctx->draining);
+
 	/* A stream that the cut does not list ends with what this node holds. */
 	if (s->cut == U64_MAX)
 		s->cut = s->cum;
+	GPE_ASSERT(s->cut <= s->cum);
 
 	if (rgn->dir)
 		gpe_log_apply_stream(node, s);
@@ -141,6 +146,9 @@ static int gpe_region_drain(struct gpe_node *node)
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 {
 	struct gpe_opening *op = &node->ctx.opening;
+
+	GPE_ASSERT(!op->active);
+	GPE_ASSERT(gpe_cut_complete(&node->ctx));
 
 	op->recs = gpe_alloc((node->ctx.regions.n + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
@@ -245,6 +253,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 	gpe_locals_reset(node);
 	while ((grp = gpe_group_after(&node->ctx, 0)))
 		gpe_group_free(&node->ctx, grp);
+	GPE_ASSERT(!node->ctx.groups.n);
 	gpe_chans_drop(&node->ctx, false);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
@@ -392,6 +401,12 @@ bool gpe_epoch_output(struct gpe_node *node)
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 {
 	struct gpe_ctx *ctx = &node->ctx;
+
+	/* The previous epoch has been closed or dropped. */
+	GPE_ASSERT(!ctx->opening.active);
+	GPE_ASSERT(!ctx->pace);
+
+	GPE_ASSERT(gpe_rank_is(&ctx->ep, ctx->ep.self, ctx->cfg.id, ctx->inc));
 
 	gpe_epoch_index(ctx);
 

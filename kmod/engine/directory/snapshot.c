@@ -210,6 +210,7 @@ static void gpe_snap_put_replicas(struct gpe_snap_out *out,
 		if (out->p)
 			w.at = cpu_to_be16(gpe_participant_find(
 				grp->latest, &replica->addr));
+		GPE_ASSERT(be16_to_cpu(w.at) < grp->latest->n);
 		w.flags = gpe_snap_replica_flags(replica);
 		gpe_snap_put(out, &w, sizeof(w));
 	}
@@ -692,6 +693,10 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	u64 index;
 	int ret;
 	u32 n;
+
+	/* The node has dropped its own directory. */
+	GPE_ASSERT(!ctx->ep.n);
+	GPE_ASSERT(!ctx->groups.n);
 
 	ctx->ep.epoch = closing;
 	if (!w)
