@@ -77,9 +77,6 @@ command_not_found_handle() {
 	return 127
 }
 
-# ok NAME STATUS: for reproducers outside this tree. Tests pass the command itself to check.
-ok() { check "$1" test "$2" = 0; }
-
 # check_timing NAME COMMAND...: like check, for a rate or for a choice that the protocol makes
 # by timing. A debug kernel is too slow for these, and a real host may be busy. There, COMMAND
 # runs only for the sanitizers and for its effects.
