@@ -86,8 +86,8 @@ static void gpe_rtt_skewed_by_pause__series_of_long_samples(void **state)
 }
 
 /*
- * Three replies take 1 ms; the reply to an earlier probe arrives after them. In
- * simulator seed 36435 that sample made a ballot wait 7 s for a dead node.
+ * Three replies take 1 ms; the reply to an earlier probe arrives after them. That
+ * sample must not count, or a ballot would wait for seconds for a dead node.
  */
 static void gpe_rtt_probe_acked__reordered(void **state)
 {
@@ -113,8 +113,8 @@ static void gpe_rtt_probe_acked__reordered(void **state)
 }
 
 /*
- * A node dies after an RTT sample of 10 s. In simulator seed 70179 no node
- * could join while the dead node was in the view.
+ * A node dies after an RTT sample of 10 s. If that sample still counted, no
+ * node could join while the dead node is in the view.
  */
 static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 {
