@@ -48,7 +48,8 @@ check 'the machine grants locks' grants
 check 'and is healthy' wait_for 10 gsockctl status
 as_nobody() { /usr/bin/setpriv --reuid 65534 "$@"; }
 check 'also to a user' as_nobody gsock lock -w 10 own -- true
-check 'who cannot take the names of the units' no as_nobody gsock lock -w 10 failover.web -- true
+check 'who cannot take the names of the units' \
+	exits 71 as_nobody gsock lock -w 10 failover.web -- true
 
 # "Run a store on one machine" in gsock-store(1).
 user_runs_store() {

@@ -63,7 +63,7 @@ check 'a host without a vote is told how to get one' voteless
 # The command gives up waiting, but the change is decided.
 not_stored() {
 	on 2 systemctl stop gsock-track && on 3 systemctl stop gsock-track &&
-		no on 1 gsockctl cluster set detect 2s -W 3s &&
+		exits 1 on 1 gsockctl cluster set detect 2s -W 3s &&
 		says 1 1 'change of the cluster record is in progress, and waits for the disks of db[23], db[23][.]' &&
 		says 2 1 'this host has not stored the cluster record' &&
 		gives 0 'gsock_record_changing 1.*gsock_record_stored 0' on 2 gsockctl metrics &&
