@@ -100,9 +100,12 @@ static void gpe_credit_reset_rx(struct gpe_credit *cr)
 	struct gpe_group *grp = cr->grp;
 
 	/* The node's unread messages become unattributed. */
-	if (grp->unread && grp->unread->grp == grp)
+	if (grp->unread && grp->unread->grp == grp) {
+		GPE_ASSERT(grp->unread->attributed >= cr->unread);
 		grp->unread->attributed -= cr->unread;
+	}
 
+	GPE_ASSERT(grp->credit.overdrafts >= cr->overdraft);
 	grp->credit.overdrafts -= cr->overdraft;
 	if (gpe_credit_has_loan(cr))
 		grp->credit.n_borrowers--;
@@ -144,6 +147,11 @@ void gpe_credit_free(struct gpe_group *grp)
 
 	list_for_each_entry_safe(cr, next, &grp->credit.entries, list)
 		gpe_credit_del(cr);
+
+	/* These are sums over the entries. */
+	GPE_ASSERT(!grp->credit.n);
+	GPE_ASSERT(!grp->credit.n_borrowers);
+	GPE_ASSERT(!grp->credit.overdrafts);
 }
 
 static bool gpe_credit_less(struct rb_node *a, const struct rb_node *b)
@@ -187,6 +195,9 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (cr)
 		return cr;
+
+	GPE_ASSERT(gpe_set_has(grp->mask, ctx->ep.self));
+	GPE_ASSERT(gpe_set_has(grp->mask, rank));
 
 	cr = gpe_alloc(sizeof(*cr));
 	if (!cr)
@@ -276,6 +287,10 @@ u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 	u64 promised = 0;
 	u32 node;
 
+	/* The caller has settled with the nodes of the previous view. */
+	GPE_ASSERT(!grp->credit.unsettled);
+	GPE_ASSERT(!grp->credit.room);
+
 	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
 		int rank = cr->rank;
 
@@ -319,6 +334,7 @@ void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (!promised)
 		return;
 
+	GPE_ASSERT(grp->credit.promised >= promised);
 	grp->credit.promised -= promised;
 	gpe_grant_next(ctx, grp);
 
@@ -342,8 +358,10 @@ void gpe_credit_settle(struct gpe_group *grp)
 		return;
 
 	list_for_each_entry(cr, &gc->entries, list)
-		if (cr != gc->own && gpe_set_has(grp->member_nodes, cr->rank))
+		if (cr != gc->own && gpe_set_has(grp->member_nodes, cr->rank)) {
 			cr->tx_bytes += gc->unsettled;
+			GPE_ASSERT(cr->tx_bytes <= cr->tx_limit);
+		}
 	gc->unsettled = 0;
 }
 
@@ -416,6 +434,7 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	if (ctx->credit.n_slow == GPE_CREDIT_SLOW_MAX)
 		return;
 
+	GPE_ASSERT(ctx->credit.n_slow < GPE_CREDIT_SLOW_MAX);
 	ctx->credit.n_slow++;
 	grp->credit.slow_ns = ctx->now;
 	gpe_grant_announce(ctx, grp, grp->mask);
@@ -761,6 +780,11 @@ static void gpe_credit_use(struct gpe_credit *cr, const struct gpe_msg *msg)
 
 	cr->tx_bytes += cost;
 
+	/* Only a loopback copy, or a further copy of a unicast, may lack credit. */
+	if (msg->type == GPE_IT_DATA)
+		GPE_ASSERT(gpe_credit_is_self(cr) ||
+			   cr->tx_bytes <= cr->tx_limit);
+
 	/* This node advertises credit to itself only as it uses it. */
 	if (gpe_credit_is_self(cr) &&
 	    !gpe_credit_own_copy_only(cr->grp, msg->rec.own_copy))
@@ -944,6 +968,8 @@ static void gpe_credit_put_request(const struct gpe_ctx *ctx,
 static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 				  struct gpe_credit *cr, struct gpe_w_credit *w)
 {
+	GPE_ASSERT(!gpe_credit_is_self(cr));
+
 	gpe_credit_put(cr, w);
 	w->since_index = cpu_to_be64(gpe_since_index(ctx, cr->rx_since));
 	gpe_grant_advertise(cr, gpe_credit_rx_limit(cr));
@@ -1043,6 +1069,8 @@ static bool gpe_credit_abandoned(const struct gpe_ctx *ctx,
  */
 static u64 gpe_credit_poll_own(struct gpe_ctx *ctx, struct gpe_credit *own)
 {
+	GPE_ASSERT(gpe_credit_is_self(own));
+
 	gpe_credit_report_slow(ctx, own);
 
 	gpe_credit_request_check(own);

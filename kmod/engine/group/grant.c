@@ -54,6 +54,9 @@ void gpe_grant_set_window(struct gpe_group *grp)
 	const struct gpe_local *smallest;
 	u32 loan = 0;
 
+	/* Otherwise the shares could exceed the budget. */
+	GPE_ASSERT(gc->n <= n_nodes);
+
 	smallest = rb_entry_safe(rb_first(&gc->limits), struct gpe_local,
 				 by_limit);
 	if (smallest) {
@@ -215,6 +218,7 @@ static void gpe_grant_set_overdraft(struct gpe_ctx *ctx, struct gpe_credit *cr,
 {
 	struct gpe_group *grp = cr->grp;
 
+	GPE_ASSERT(grp->credit.overdrafts >= cr->overdraft);
 	grp->credit.overdrafts += overdraft - cr->overdraft;
 	cr->overdraft = overdraft;
 	gpe_grant_note_overdraft(ctx, grp, grp->credit.overdrafts);
@@ -279,6 +283,7 @@ void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
 	struct gpe_credit *cr;
 
 	list_for_each_entry(cr, &grp->credit.waiters, wait_link) {
+		GPE_ASSERT(cr->rx_needed);
 		if (cr->rx_advertised >= gpe_credit_wanted(cr))
 			continue;
 
@@ -332,6 +337,7 @@ void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 	u64 limit = clamp(sent, cr->rx_bytes, cr->rx_advertised);
 
 	/* The messages in flight keep their part of the budget. */
+	GPE_ASSERT(cr->grp->credit.promised >= gpe_credit_promised(cr));
 	cr->grp->credit.promised -= cr->rx_advertised - limit;
 	cr->rx_advertised = limit;
 	cr->rx_sent = limit;
@@ -356,6 +362,7 @@ static bool gpe_grant_end_idle_loans(const struct gpe_ctx *ctx,
 		if (ctx->now < cr->busy_ns + GPE_CREDIT_IDLE_NS)
 			break;
 
+		GPE_ASSERT(gc->n_borrowers);
 		list_del_init(&cr->loan_link);
 		gc->n_borrowers--;
 		ended = true;
@@ -401,6 +408,7 @@ static void gpe_grant_lend(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		changed = true;
 	}
 	list_move_tail(&cr->loan_link, &gc->borrowers);
+	GPE_ASSERT(gc->n_borrowers <= gc->n);
 
 	/* A loan ends only in favour of a busy sender, so it needs no timer. */
 	if (busy && gpe_grant_end_idle_loans(ctx, gc))
@@ -500,6 +508,8 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	u32 cost = gpe_cost(msg->len);
 
+	GPE_ASSERT(!(msg->flags & GPE_MSG_NO_CREDIT));
+
 	/* An unread message without an entry counts as unattributed. */
 	if (cr && !gpe_grant_counts(cr, msg))
 		cr = NULL;
@@ -516,6 +526,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	 */
 	cr->rx_bytes += cost;
 	gpe_grant_advertise(cr, cr->rx_bytes);
+	GPE_ASSERT(grp->credit.promised >= cost);
 	grp->credit.promised -= cost;
 
 	/* gpe_credit_own_copy_fits() may admit a sender once a large message is here. */
@@ -600,6 +611,8 @@ static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 	if (batch && cr != batch)
 		gpe_grant_batch_read(ctx, batch);
 
+	GPE_ASSERT(cr->unread >= cost);
+	GPE_ASSERT(grp->unread->attributed >= cr->unread);
 	cr->unread -= cost;
 	grp->unread->attributed -= cost;
 	grp->credit.read_rate.bytes += cost;

@@ -85,6 +85,7 @@ static inline bool gpe_credit_unsolicited(const struct gpe_group *grp)
 /* Return the cost of the messages that may still arrive from the node of @cr. */
 static inline u64 gpe_credit_promised(const struct gpe_credit *cr)
 {
+	GPE_ASSERT(cr->rx_bytes <= cr->rx_advertised);
 	return cr->rx_advertised - cr->rx_bytes;
 }
 

@@ -41,8 +41,13 @@ struct gpe_unread *gpe_unread_get(struct gpe_ctx *ctx, const char *name)
 
 void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 {
+	GPE_ASSERT(u->refs);
 	if (--u->refs)
 		return;
+
+	GPE_ASSERT(!u->grp);
+	GPE_ASSERT(!u->bytes);
+	GPE_ASSERT(ctx->limits >= u->overdraft_max);
 
 	ctx->limits -= u->overdraft_max;
 	rb_erase(&u->rb, &ctx->unread);
@@ -58,6 +63,11 @@ void gpe_unread_attach(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (grp->unread == u && u->grp == grp)
 		return;
 	gpe_unread_detach(ctx, grp);
+
+	/* At most one group of a name is alive. */
+	GPE_ASSERT(!strcmp(u->name, grp->name));
+	if (u->grp)
+		GPE_ASSERT(u->grp->dead);
 
 	u->refs++;
 	grp->unread = u;
@@ -86,6 +96,8 @@ void gpe_unread_detach(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 void gpe_unread_add(struct gpe_unread *u, struct gpe_msg *msg)
 {
+	GPE_ASSERT(!msg->rec.holds_credit);
+
 	u->bytes += gpe_cost(msg->len);
 	u->refs++;
 	msg->unread = u;
@@ -95,6 +107,9 @@ void gpe_unread_add(struct gpe_unread *u, struct gpe_msg *msg)
 void gpe_unread_sub(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	struct gpe_unread *u = msg->unread;
+
+	GPE_ASSERT(msg->rec.holds_credit);
+	GPE_ASSERT(u->bytes >= gpe_cost(msg->len));
 
 	u->bytes -= gpe_cost(msg->len);
 	msg->unread = NULL;
