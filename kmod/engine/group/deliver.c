@@ -54,7 +54,17 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	/* Unicasts are in no sender's queue. */
 	if (!sender)
 		return;
+
+	/* Each sender's messages are delivered once, and in the order of sending. */
+	GPE_ASSERT(msg == list_first_entry(&sender->q, struct gpe_msg, q));
+	GPE_ASSERT(msg->first_seq > sender->delivered);
 	sender->delivered = gpe_msg_last_seq(msg);
+
+	/* The total order comes from the sequencer, unless the epoch has ended. */
+	if (msg->ordered)
+		GPE_ASSERT(msg->rec_seq >= st->order_delivered);
+	else if (msg->level >= GPE_TOTAL)
+		GPE_ASSERT(st->epoch_ended);
 
 	/*
 	 * A later safe message must wait until all members have this one. The
@@ -208,9 +218,10 @@ static bool gpe_vclock_met(struct gpe_stage *st, const struct gpe_vec *vec)
 	return true;
 }
 
-/* Return the next message in the total order of @st, which must have one. */
+/* Return the next message in the total order of @st. */
 static struct gpe_msg *gpe_total_first(const struct gpe_stage *st)
 {
+	GPE_ASSERT(!list_empty(&st->total_q));
 	return list_first_entry(&st->total_q, struct gpe_msg, tq);
 }
 
@@ -324,6 +335,8 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	struct gpe_region *rgn;
 	u32 rank;
 
+	GPE_ASSERT(msg == gpe_total_first(st));
+
 	/* All survivors have everything up to the cut. */
 	if (st->epoch_ended)
 		return true;
@@ -346,6 +359,7 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	/* Wait for the earlier fifo and causal deliveries. */
 	gpe_set_for_each(rank, st->unstable) {
 		sender = gpe_sender_of(st, rank);
+		GPE_ASSERT(sender->safe_seq <= sender->delivered);
 		if (!gpe_commit_wait(rgn, st, rank, sender->safe_seq))
 			return false;
 		if (sender->safe_seq == sender->delivered)
@@ -490,6 +504,8 @@ void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 {
 	u32 rank, n_before = st->n_msgs;
 
+	GPE_ASSERT(st->epoch_ended);
+
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
 		gpe_stage_purge(ctx, st, &gpe_sender_of(st, rank)->q);
 
@@ -546,6 +562,8 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;
 
+	GPE_ASSERT(st->epoch_ended);
+
 	/* Step 2: the next sequenced message depends on a lost message. */
 	if (!list_empty(&st->total_q)) {
 		msg = gpe_total_first(st);
@@ -565,6 +583,10 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
+	GPE_ASSERT(gpe_data_enabled(ctx));
+	GPE_ASSERT(st == gpe_stage_first(st->grp));
+	GPE_ASSERT(st->installed);
+
 	/* A message that is still blocked will register its wait again. */
 	gpe_stage_wait_cancel(st);
 
@@ -580,6 +602,9 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 		if (!gpe_drain_all(ctx, st))
 			return false;
 	}
+
+	if (st->epoch_ended)
+		GPE_ASSERT(!st->n_msgs);
 	return true;
 }
 
@@ -610,6 +635,9 @@ u32 gpe_vclock_prune(struct gpe_stage *st, struct gpe_region *rgn)
 {
 	u32 rank, n = 0;
 
+	GPE_ASSERT(gpe_region_is(rgn, st->region));
+	GPE_ASSERT(!gpe_set_has(st->vclock_dirty, rgn->self));
+
 	gpe_set_for_each(rank, st->vclock_dirty) {
 		if (gpe_vclock_stable(st, rgn, rank))
 			gpe_set_del(&st->vclock_dirty, rank);
@@ -622,6 +650,8 @@ u32 gpe_vclock_prune(struct gpe_stage *st, struct gpe_region *rgn)
 void gpe_vclock_fill(struct gpe_stage *st, struct gpe_vec *vec)
 {
 	u32 rank;
+
+	GPE_ASSERT(!vec->n);
 
 	gpe_set_for_each(rank, st->vclock_dirty) {
 		u64 entry;

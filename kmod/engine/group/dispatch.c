@@ -117,6 +117,8 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 
 static void gpe_dispatch_to(struct gpe_msg *msg, struct list_head *list)
 {
+	GPE_ASSERT(list_empty(&msg->q));
+
 	gpe_msg_get(msg);
 	list_add_tail(&msg->q, list);
 }
@@ -291,6 +293,9 @@ static enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx,
 					  struct gpe_region *rgn,
 					  struct gpe_msg *msg)
 {
+	GPE_ASSERT(!msg->dispatched);
+	GPE_ASSERT(msg->n_received == msg->n_frags);
+
 	switch (msg->type) {
 	case GPE_IT_DATA:
 		return gpe_dispatch_data(ctx, rgn, msg);
@@ -358,6 +363,8 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u64 rec_done_before = rgn->rec_done;
 	struct gpe_msg *msg = NULL;
 
+	GPE_ASSERT(!rgn->dir);
+
 	if (!gpe_may_dispatch(ctx))
 		return;
 
@@ -366,6 +373,9 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		msg = gpe_stream_next(s, msg);
 		if (!msg)
 			break;
+
+		GPE_ASSERT(msg->rank == s->rank);
+		GPE_ASSERT(msg->first_seq == s->next);
 		if (gpe_dispatch_item(ctx, rgn, msg) == GPE_DISPATCHED)
 			continue;
 

@@ -125,6 +125,12 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 {
+	GPE_ASSERT(st->n_msgs);
+	if (msg->from)
+		GPE_ASSERT(msg->from->stage == st);
+	if (msg->flags & GPE_MSG_CLIENT)
+		GPE_ASSERT(st->grp->clients.queued[msg->phase]);
+
 	if (st->next_safe == msg)
 		st->next_safe = NULL;
 
@@ -170,6 +176,8 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	for (i = 0; i < gpe_set_count(st->mask); i++)
 		gpe_stage_purge(ctx, st, &st->sender[i].q);
 	gpe_stage_purge(ctx, st, &st->unicast_q);
+	GPE_ASSERT(!st->n_msgs);
+	GPE_ASSERT(list_empty(&st->total_q));
 
 	list_del(&st->list);
 	list_del(&st->closing);
@@ -184,6 +192,7 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 		gpe_rec_drop(ctx, &st->nodes_rec->rec);
 
 	gpe_view_put(st->view);
+	GPE_ASSERT(ctx->backlog >= st->backlog);
 	ctx->backlog -= st->backlog;
 	gpe_free(st);
 }
@@ -229,6 +238,13 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	struct gpe_group_clients *clients = &st->grp->clients;
 
+	GPE_ASSERT(st->view);
+	GPE_ASSERT(list_empty(&msg->q));
+
+	/* Only a unicast can enter a stage of an earlier epoch. */
+	if (msg->type != GPE_IT_UNICAST)
+		GPE_ASSERT(!st->epoch_ended);
+
 	gpe_msg_get(msg);
 	st->n_msgs++;
 
@@ -262,6 +278,7 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	 * acknowledged by all nodes yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
+		GPE_ASSERT(st->closing_index);
 		if (st->closing_index > index)
 			break;
 		gpe_group_schedule(ctx, st->grp);

@@ -90,9 +90,10 @@ struct gpe_stage {
 	struct gpe_sender sender[]; /* one per node in mask, by gpe_set_index() */
 };
 
-/* Return the state of node @rank, which must be in the view of @st. */
+/* Return the state of node @rank in @st. */
 static inline struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 {
+	GPE_ASSERT(gpe_set_has(st->mask, rank));
 	return &st->sender[gpe_set_index_dense(st->mask, st->dense, rank)];
 }
 

@@ -27,6 +27,13 @@ static __always_inline void gpe_order_append(struct gpe_ctx *ctx,
 {
 	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 
+	GPE_ASSERT(msg->level >= GPE_TOTAL);
+	GPE_ASSERT(seq >= rgn->rec_done);
+
+	/* A message gets one position in the order. */
+	GPE_ASSERT(!msg->rec_seq);
+	GPE_ASSERT(list_empty(&msg->tq));
+
 	/* A message without a stage only uses up its slot in the order. */
 	msg->rec_seq = seq;
 	if (st) {
@@ -108,6 +115,8 @@ static void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_msg *msg =
 			list_first_entry(&rgn->recs, struct gpe_msg, tq);
 
+		GPE_ASSERT(msg->first_seq > rgn->rec_done);
+
 		/* A total message of the sequencer is its own order record. */
 		if (msg->type == GPE_IT_DATA) {
 			rgn->rec_done = msg->first_seq;
@@ -126,6 +135,8 @@ static void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_order_queue(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		     struct gpe_msg *msg)
 {
+	GPE_ASSERT(msg->rank == rgn->sequencer);
+
 	gpe_msg_get(msg);
 	list_add_tail(&msg->tq, &rgn->recs);
 
@@ -142,8 +153,12 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 
-	list_for_each_entry(rgn, &ctx->regions.list, all)
+	GPE_ASSERT(ctx->draining);
+
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		gpe_order_apply(ctx, rgn);
+		GPE_ASSERT(list_empty(&rgn->recs));
+	}
 }
 
 /* ---- the sequencer ---- */
@@ -162,6 +177,9 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 		u32 n = min_t(u32, s->n_to_order, U16_MAX);
 		struct gpe_w_order *w;
+
+		GPE_ASSERT(rank != rgn->sequencer);
+		GPE_ASSERT(s->n_to_order);
 
 		/* Send a full record, and begin another. */
 		if (rec && rec->inl_len + sizeof(*w) > GPE_INLINE_MAX) {
@@ -194,6 +212,8 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 bool gpe_sequencer_flush(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_order_batch *batch = &rgn->batch;
+
+	GPE_ASSERT(rgn->sequencer == ctx->ep.self);
 
 	/* An entry counts at most U16_MAX messages. */
 	while (!gpe_set_empty(rgn->to_order))
@@ -284,6 +304,7 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			return;
 		}
 
+		GPE_ASSERT(msg->first_seq > rgn->rec_done);
 		rgn->rec_done = msg->first_seq;
 		gpe_order_append(ctx, rgn, msg, msg->first_seq);
 		return;
