@@ -54,6 +54,10 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 	if (st->epoch_ended)
 		return true;
 
+	/* The log entry of the next view has begun the flush of this one. */
+	GPE_ASSERT(st->closing_index);
+	GPE_ASSERT(st->closing_index == list_next_entry(st, list)->index);
+
 	/* The flush marker must be stable, not merely received ("Markers"). */
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
@@ -100,6 +104,7 @@ static void gpe_stage_update_locals(struct gpe_ctx *ctx,
 	list_for_each_entry_safe(loc, next, &grp->leaving, work) {
 		if (gpe_vid_cmp(&loc->last_vid, &st->vid) > 0)
 			break;
+		GPE_ASSERT(loc->state == GPE_LS_REMOVED);
 		gpe_local_gone(ctx, loc);
 	}
 
@@ -110,6 +115,7 @@ static void gpe_stage_update_locals(struct gpe_ctx *ctx,
 	list_for_each_entry_safe(loc, next, &grp->joining, first_view_link) {
 		if (gpe_vid_cmp(&loc->first_vid, &st->vid) > 0)
 			break;
+		GPE_ASSERT(loc->awaits_view);
 		list_del_init(&loc->first_view_link);
 		loc->awaits_view = false;
 		gpe_group_wake(ctx, grp);
@@ -178,6 +184,9 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 
+	GPE_ASSERT(st == gpe_stage_first(grp));
+	GPE_ASSERT(st->epoch_ended == (st->epoch != ctx->ep.epoch));
+
 	if (gpe_work_exhausted(ctx))
 		return false;
 	if (!gpe_stage_deliver_view(ctx, st))
@@ -205,6 +214,10 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 static void gpe_stage_finish(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_stage *next = list_next_entry(st, list);
+
+	GPE_ASSERT(st->installed);
+	GPE_ASSERT(!next->installed);
+	GPE_ASSERT(next->epoch >= st->epoch);
 
 	next->prev_done = true;
 
@@ -263,6 +276,9 @@ static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
 /* The last local socket of @grp is gone, and with it the glue's object. */
 static void gpe_group_release_host(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
+	GPE_ASSERT(list_empty(&grp->locals));
+	GPE_ASSERT(list_empty(&grp->local_clients));
+
 	gpe_group_schedule_successors(ctx, grp);
 	grp->host = NULL;
 	list_del_init(&grp->blocked_link);
@@ -289,6 +305,7 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
 		if (!act)
 			return;
 
+		GPE_ASSERT(loc->state == GPE_LS_GONE);
 		act->gone.cookie = loc->cookie;
 		act->gone.error = loc->error;
 		act->gone.reason = loc->reason;
@@ -324,8 +341,9 @@ static bool gpe_stages_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (!st->installed && !gpe_stage_install(ctx, st))
 			return false;
 
-		/* An end stage has no messages. */
+		/* An end stage is finished once it is installed. */
 		if (!st->view) {
+			GPE_ASSERT(!st->n_msgs);
 			gpe_stage_free(ctx, st);
 			continue;
 		}

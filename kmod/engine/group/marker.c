@@ -85,6 +85,7 @@ static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (!gpe_sequencer_flush(ctx, rgn))
 		return false;
 
+	GPE_ASSERT(index <= ctx->last_index);
 	w = cpu_to_be64(index);
 	if (!gpe_region_write(ctx, rgn, GPE_IT_MARK, &w, sizeof(w)))
 		return false;
@@ -102,6 +103,10 @@ static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = rgn->own;
 	struct gpe_flush *flush = &rgn->flush;
+
+	GPE_ASSERT(own->flushed_index <= flush->index);
+	GPE_ASSERT(flush->index <= rgn->mark_index);
+	GPE_ASSERT(flush->seq <= own->top);
 
 	while (own->flushed_index < rgn->mark_index) {
 		bool in_progress = flush->index != own->flushed_index;
@@ -135,6 +140,8 @@ static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	struct gpe_stream_body fields;
 	u32 len;
 	u8 *p;
+
+	GPE_ASSERT(rgn->sequencer != ctx->ep.self);
 
 	if (s->forward)
 		index = gpe_flushed_by_subtrees(rgn, s->forward->children,
@@ -274,6 +281,9 @@ static void gpe_opens_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 					 .index = cpu_to_be64(st->index) };
 	u32 rank;
 
+	GPE_ASSERT(st->installed);
+	GPE_ASSERT(!st->epoch_ended);
+
 	gpe_set_for_each(rank, st->open_to) {
 		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
 
@@ -304,6 +314,8 @@ void gpe_markers_send(struct gpe_ctx *ctx)
 
 static void gpe_marker_deps_remove(struct gpe_marker_deps *deps, u32 i)
 {
+	GPE_ASSERT(i < deps->n);
+
 	deps->n--;
 	memmove(&deps->dep[i], &deps->dep[i + 1],
 		(deps->n - i) * sizeof(deps->dep[0]));
@@ -315,6 +327,9 @@ void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 	struct gpe_marker_deps *deps = &grp->marker_deps;
 	u64 installed_index = cur ? cur->index : 0;
 	u32 i;
+
+	if (deps->n)
+		GPE_ASSERT(deps->dep[deps->n - 1].index < index);
 
 	/*
 	 * Replace an earlier entry with the same nodes and region. Both markers
@@ -339,6 +354,7 @@ void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 		gpe_marker_deps_remove(deps, 0);
 	}
 
+	GPE_ASSERT(deps->n < GPE_MARKER_DEPS);
 	deps->dep[deps->n++] = (struct gpe_marker_dep){
 		.index = index,
 		.prev_region = grp->region,
@@ -382,6 +398,8 @@ struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op)
 {
 	u32 i;
+
+	GPE_ASSERT(st->epoch_ended);
 
 	for (i = 0; i < st->marker_deps.n; i++) {
 		const struct gpe_marker_dep *dep = &st->marker_deps.dep[i];

@@ -206,6 +206,9 @@ static void gpe_change_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_view *view = change->view;
 	u64 promised;
 
+	if (st)
+		GPE_ASSERT(st == gpe_stage_last(grp));
+
 	if (view) {
 		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
 
@@ -249,6 +252,9 @@ static void gpe_region_view_ended(struct gpe_ctx *ctx, struct gpe_region_id id,
 
 	if (!use)
 		return;
+
+	GPE_ASSERT(use->groups);
+	GPE_ASSERT(use->ended < index);
 
 	/* Count the regions in which a view has ended above the floor. */
 	if (use->ended <= ctx->regions.floor)
@@ -302,6 +308,9 @@ int gpe_clients_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_change change = { .view = view,
 				     .place.members = grp->member_nodes };
 
+	GPE_ASSERT(gpe_view_clients_only(view));
+	GPE_ASSERT(view->n == grp->latest->n);
+
 	if (gpe_change_prepare(ctx, grp, &change))
 		return -ENOMEM;
 
@@ -328,6 +337,10 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_change change = { .view = view };
 	struct gpe_region *old_rgn = NULL;
 	struct gpe_stage *st = NULL;
+
+	GPE_ASSERT(index == ctx->last_index + 1);
+	GPE_ASSERT(view->stamp.epoch == ctx->ep.epoch);
+	GPE_ASSERT(view->stamp.seq == index);
 
 	/* All nodes of the old region flush, even those outside the group. */
 	if (!gpe_set_empty(grp->member_nodes) &&
@@ -369,10 +382,15 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	/* The previous stage now waits for the marker. Start the flush. */
 	if (last) {
+		GPE_ASSERT(last->view);
+		GPE_ASSERT(!last->closing_index);
+		GPE_ASSERT(gpe_region_is(old_rgn, last->region));
 		last->closing_index = index;
 		list_move_tail(&last->closing, &old_rgn->closing);
 	}
 	if (old_rgn) {
+		/* This keeps gpe_region.closing sorted. */
+		GPE_ASSERT(old_rgn->mark_index < index);
 		old_rgn->mark_index = index;
 		gpe_marker_schedule(ctx, old_rgn);
 	}
@@ -401,6 +419,9 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_change change = { .view = view, .new_epoch = true };
 	struct gpe_view *next = view ?: grp->latest;
 	struct gpe_stage *st = NULL;
+
+	GPE_ASSERT(ctx->opening.active);
+	GPE_ASSERT(!ctx->last_index);
 
 	/* Each epoch begins in the normal class, so no snapshot has to state it. */
 	list_del_init(&grp->class.link);
@@ -457,6 +478,7 @@ void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 	struct gpe_stage *st;
 
 	list_for_each_entry(st, &grp->stages, list) {
+		GPE_ASSERT(st->epoch_ended == (st->epoch != ctx->closed.epoch));
 		if (st->epoch != ctx->closed.epoch)
 			continue;
 

@@ -77,10 +77,13 @@ static void item_packet(struct w_pkt *w, const struct gpe_msg *msg, bool dir,
 	u32 len;
 
 	open_packet(w, GPE_PK_DATA);
-	len = gpe_wire_body(p, &(struct gpe_stream_body){
-		.mask = &U_SET(7), .tag = dir,
-		.seq = stream(dir)->cum + 1 + gap, .upto = stable, .nr = evil,
-		.items = 1 });
+	len = gpe_wire_body(
+		p, &(struct gpe_stream_body){ .mask = &U_SET(7),
+					      .tag = dir,
+					      .seq = stream(dir)->cum + 1 + gap,
+					      .upto = stable,
+					      .nr = evil,
+					      .items = 1 });
 	w_close(w, len + gpe_wire_item(p + len, msg, 0), msg->frag_len);
 }
 
@@ -115,13 +118,15 @@ static void send_log_entry(struct gpe_log_entry *log)
 /* Return a Paxos value with the same nodes. @cut is one entry, or NULL. */
 static struct gpe_value next_view(struct gpe_cut *cut)
 {
-	struct gpe_value val = { .closing = ctx_of(victim)->ep.epoch,
-				 .next = ctx_of(victim)->ep,
-				 .record = net->node[victim].host.engine->record.rec,
-				 .survivors = U_SET(7),
-				 .old_rank = { 0, 1, 2 },
-				 .n_cut = !!cut,
-				 .cut = cut };
+	struct gpe_value val = {
+		.closing = ctx_of(victim)->ep.epoch,
+		.next = ctx_of(victim)->ep,
+		.record = net->node[victim].host.engine->record.rec,
+		.survivors = U_SET(7),
+		.old_rank = { 0, 1, 2 },
+		.n_cut = !!cut,
+		.cut = cut
+	};
 
 	val.next.epoch++;
 	return val;
@@ -232,7 +237,8 @@ static void gpe_dsts_resolve__member_is_listed_twice(void **state)
 	to[0] = u_addr(member[2]);
 	to[1] = u_addr(member[0]);
 	group()->latest->m[0].addr = to[0];
-	assert_int_equal(u_send_some(net, member[victim], to, 2, GPE_FIFO, 8, 1),
+	assert_int_equal(u_send_some(net, member[victim], to, 2, GPE_FIFO, 8,
+				     1),
 			 -EHOSTUNREACH);
 	end();
 }
@@ -262,7 +268,9 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 {
 	struct gpe_opening op = { .survivors = U_SET(1),
 				  .n_cut = GPE_BLOB_MAX / GPE_LEN(cut) };
-	struct gpe_stage st = { .mask = U_SET(3), .marker_deps.n = 1 };
+	struct gpe_stage st = { .mask = U_SET(3),
+				.epoch_ended = true,
+				.marker_deps.n = 1 };
 	clock_t start = clock(), limit;
 	u32 i;
 
@@ -352,7 +360,9 @@ static void never_deliverable(u32 i)
 
 static void rejected_request(u32 i)
 {
-	struct gpe_request req = { .op = GPE_OP_CONNECT, .port = 1 + i, .name = "x" };
+	struct gpe_request req = { .op = GPE_OP_CONNECT,
+				   .port = 1 + i,
+				   .name = "x" };
 	struct gpe_msg msg = { .type = GPE_IT_REQ, .n_frags = 1 };
 
 	msg.inl_len = gpe_request_encode(&req, msg.inl);
