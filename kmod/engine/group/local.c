@@ -25,6 +25,8 @@ static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
 
 void gpe_local_limit_add(struct gpe_local *loc)
 {
+	GPE_ASSERT(!loc->client);
+
 	rb_add(&loc->by_limit, &loc->grp->credit.limits, gpe_limit_less);
 	gpe_grant_set_window(loc->grp);
 }
@@ -73,6 +75,13 @@ void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
+	GPE_ASSERT(ctx->locals.n);
+	GPE_ASSERT(ctx->limits >= loc->limit);
+	if (loc->secure)
+		GPE_ASSERT(ctx->n_secure);
+	if (loc->grp)
+		GPE_ASSERT(loc->grp->n_local);
+
 	gpe_chans_leave(ctx, loc->port);
 
 	rb_erase(&loc->by_port, &ctx->locals.by_port);
@@ -167,6 +176,11 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (loc->grp || loc->state == GPE_LS_GONE ||
 	    strcmp(loc->name, grp->name))
 		return;
+
+	GPE_ASSERT(!grp->dead);
+	GPE_ASSERT(loc->state < GPE_LS_REMOVED);
+	GPE_ASSERT(list_empty(&loc->group_link));
+	GPE_ASSERT(list_empty(&loc->first_view_link));
 
 	/* A socket that has begun to leave meanwhile keeps its state. */
 	if (loc->state == GPE_LS_JOIN_SENT || loc->state == GPE_LS_JOIN_DUE) {

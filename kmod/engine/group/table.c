@@ -113,6 +113,10 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 		return NULL;
 	}
 
+	GPE_ASSERT(gpe_grp_id_available(ctx, grp_id));
+	GPE_ASSERT(!gpe_group_by_name(ctx, name));
+	GPE_ASSERT(strlen(name) <= GPE_NAME_MAX);
+
 	INIT_LIST_HEAD(&grp->work);
 	INIT_LIST_HEAD(&grp->locals);
 	INIT_LIST_HEAD(&grp->local_clients);
@@ -143,6 +147,8 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 			struct gpe_view *view)
 {
+	GPE_ASSERT(!grp->dead);
+
 	ctx->backlog += (s64)gpe_view_size(view) - gpe_view_size(grp->latest);
 
 	/* The last view lists no clients, but their messages may still arrive. */
@@ -156,6 +162,9 @@ void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_group_set_nodes(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_set mask, struct gpe_group_node *nodes)
 {
+	if (nodes)
+		GPE_ASSERT(gpe_set_has(mask, ctx->ep.self));
+
 	if (grp->nodes)
 		ctx->backlog -= gpe_group_nodes_size(grp->mask);
 	gpe_free(grp->nodes);
@@ -183,6 +192,12 @@ void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
+	/* No socket refers to the group any more. */
+	GPE_ASSERT(list_empty(&grp->locals));
+	GPE_ASSERT(list_empty(&grp->local_clients));
+	GPE_ASSERT(list_empty(&grp->joining));
+	GPE_ASSERT(list_empty(&grp->leaving));
+
 	while (!list_empty(&grp->stages))
 		gpe_stage_free(ctx, gpe_stage_first(grp));
 	gpe_clients_free(ctx, grp);
@@ -277,6 +292,9 @@ void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_quorum_rec **spare = suspended ? &grp->suspended_rec :
 						    &grp->resumed_rec;
 	struct gpe_quorum_rec *qrec = *spare;
+
+	GPE_ASSERT(grp->host);
+	GPE_ASSERT(grp->suspended != suspended);
 
 	grp->suspended = suspended;
 	if (WARN_ON_ONCE(!qrec))

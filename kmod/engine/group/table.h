@@ -112,10 +112,12 @@ static inline struct gpe_addr gpe_addr_at(const struct gpe_ctx *ctx, u32 rank,
 	return (struct gpe_addr){ node->inc, node->id, port };
 }
 
-/* Return the entry of node @rank. Both that node and this one must be in @grp. */
+/* Return the entry of node @rank in @grp. */
 static inline struct gpe_group_node *gpe_group_node(const struct gpe_group *grp,
 						    u32 rank)
 {
+	GPE_ASSERT(grp->nodes);
+	GPE_ASSERT(gpe_set_has(grp->mask, rank));
 	return &grp->nodes[gpe_set_index(grp->mask, rank)];
 }
 
