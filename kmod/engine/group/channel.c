@@ -136,6 +136,9 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 	if (!chan->dead || !list_empty(&chan->wake_link))
 		return;
 
+	GPE_ASSERT(list_empty(&chan->chunks));
+	GPE_ASSERT(ctx->chans.n_dead);
+
 	rb_erase(&chan->rb, &ctx->chans.tree);
 	ctx->chans.n_dead--;
 	ctx->backlog -= sizeof(*chan);
@@ -335,6 +338,9 @@ void gpe_chans_drop(struct gpe_ctx *ctx, bool free)
 /* Return the blocks that the donor's program may write to @chan now. */
 static u32 gpe_chan_space(const struct gpe_chan *chan)
 {
+	GPE_ASSERT(chan->id.donor);
+	GPE_ASSERT(chan->unsent <= GPE_CHAN_BLOCKS);
+
 	if (chan->full)
 		return 0;
 	return min_t(u32, chan->credit, GPE_CHAN_BLOCKS - chan->unsent);
@@ -396,6 +402,8 @@ static int gpe_chan_write(struct gpe_ctx *ctx, struct gpe_chan *chan,
 static void gpe_chan_end(struct gpe_ctx *ctx, struct gpe_chan *chan)
 {
 	struct gpe_msg *msg;
+
+	GPE_ASSERT(!chan->cookie);
 
 	if (chan->ended)
 		return;
@@ -464,11 +472,13 @@ static int gpe_chan_set_window(struct gpe_ctx *ctx, struct gpe_chan *chan,
 	return clamp_t(u32, wanted, blocks, GPE_CHAN_BLOCKS_MAX);
 }
 
-/* Perform @ev on the live end @chan. Return the value for gpe_ev_chan.ret. */
+/* Perform @ev on @chan. Return the value for gpe_ev_chan.ret. */
 static int gpe_chan_op(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		       struct gpe_ev_chan *ev)
 {
 	bool donor = chan->id.donor;
+
+	GPE_ASSERT(!chan->dead);
 
 	switch (ev->op) {
 	case GPE_CHAN_WRITE:
@@ -571,6 +581,8 @@ static void gpe_chan_rx_ctl(struct gpe_ctx *ctx, struct gpe_chan *chan,
 static void gpe_chan_rx_chunk(struct gpe_ctx *ctx, struct gpe_chan *chan,
 			      struct gpe_msg *msg)
 {
+	GPE_ASSERT(!chan->id.donor);
+
 	/* Only a faulty donor sends after END, or without credit. */
 	if (chan->ended || gpe_blocks(msg->len) > chan->credit) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
@@ -633,6 +645,8 @@ static u32 gpe_chunk_window(const struct gpe_ctx *ctx,
 	u32 bytes = (chan->window - GPE_CHAN_BLOCKS) * GPE_CHAN_BLOCK;
 	u32 window = 0;
 
+	GPE_ASSERT(chan->window >= GPE_CHAN_BLOCKS);
+
 	if (rgn->inflight_bytes < rgn->capacity.bytes)
 		window = min(rgn->capacity.items, bytes / ctx->frag_len);
 	return min(rgn->cc.cwnd, max_t(u32, window, GPE_WINDOW_CHUNK));
@@ -642,6 +656,7 @@ static u32 gpe_chunk_window(const struct gpe_ctx *ctx,
 static void gpe_chan_sent(struct gpe_ctx *ctx, struct gpe_chan *chan,
 			  u32 blocks)
 {
+	GPE_ASSERT(chan->unsent >= blocks);
 	chan->unsent -= blocks;
 	if (!chan->full || chan->unsent > GPE_CHAN_BLOCKS / 2)
 		return;
@@ -675,6 +690,7 @@ static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 	msg->dst_port = chan->id.peer.port;
 
 	/* Remove these bytes from the chunk that the program has written. */
+	GPE_ASSERT(len == first->len || len % GPE_CHAN_BLOCK == 0);
 	gpe_chan_sent(ctx, chan, gpe_blocks(len));
 	first->off += len;
 	first->len -= len;
@@ -707,7 +723,9 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 		w.op = chan->id.donor ? GPE_W_CHAN_ABORT : GPE_W_CHAN_CANCEL;
 		chan->notify = false;
 	} else if (chan->id.donor) {
-		/* All chunks are sent, so the donor's end has done its work. */
+		/* The donor's end has done its work. */
+		GPE_ASSERT(chan->ended);
+		GPE_ASSERT(!chan->unsent);
 		w.op = GPE_W_CHAN_END;
 		gpe_chan_kill(ctx, chan, false);
 	} else {
@@ -715,6 +733,7 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 		w.blocks = cpu_to_be16(chan->freed);
 		chan->credit += chan->freed;
 		chan->freed = 0;
+		GPE_ASSERT(chan->credit <= chan->window);
 	}
 
 	memcpy(msg->inl, &w, sizeof(w));
@@ -737,6 +756,7 @@ static bool gpe_chans_send(struct gpe_ctx *ctx, u32 rank)
 		if (!rgn)
 			return false;
 
+		GPE_ASSERT(gpe_chan_item_due(chan));
 		if (chan->id.donor && gpe_chan_first(chan))
 			msg = gpe_chan_next_chunk(ctx, rgn, chan);
 		else
@@ -776,6 +796,7 @@ bool gpe_chans_output(struct gpe_ctx *ctx)
 
 		if (!act)
 			break;
+		GPE_ASSERT(chan->cookie);
 		act->chan = chan->cookie;
 		list_del_init(&chan->wake_link);
 		gpe_chan_update(ctx, chan);

@@ -147,6 +147,7 @@ void gpe_version_follow(struct gpe_local *loc, bool received)
 
 static struct gpe_position gpe_stage_position(const struct gpe_stage *st)
 {
+	GPE_ASSERT(st->n_safe <= st->position);
 	return (struct gpe_position){ st->visible_vid, st->n_safe };
 }
 

@@ -188,6 +188,9 @@ static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_xfer_req *xreq;
 	struct gpe_local *loc;
 
+	GPE_ASSERT(entry->n == 2);
+	GPE_ASSERT(entry->ident_len == GPE_LEN(branch));
+
 	xfer->timeline = gpe_branch_decode(xfer->ancestors, entry->ident);
 
 	/*
@@ -236,7 +239,8 @@ static void gpe_replica_xfer_begin(struct gpe_ctx *ctx,
 
 	replica->assigned_ns = ctx->now;
 
-	/* A pair is valid or cancelled as a whole, so the rank is valid. */
+	/* A pair is valid or cancelled as a whole. */
+	GPE_ASSERT(pair[1].rank < ctx->ep.n);
 	replica->donor = gpe_addr_at(ctx, pair[1].rank, pair[1].port);
 }
 
@@ -255,6 +259,9 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_log_entry *entry)
 {
 	u32 i, step = entry->op == GPE_OP_XFER ? 2 : 1;
+
+	GPE_ASSERT(entry->op == GPE_OP_XFER || entry->op == GPE_OP_XFER_END);
+	GPE_ASSERT(entry->n % step == 0);
 
 	for (i = 0; i < entry->n; i += step) {
 		const struct gpe_port_range *range = &entry->range[i];
@@ -340,6 +347,8 @@ void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_local *loc;
 	bool accepted = false;
 
+	GPE_ASSERT(gpe_is_bootstrap(rec->kind));
+
 	list_for_each_entry(loc, &grp->locals, group_link) {
 		bool chosen = loc->xfer_state == GPE_LX_SYNCED &&
 			      !gpe_vid_cmp(&loc->xfer_vid, &rec->vid);
@@ -416,6 +425,8 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 
 		if (!gpe_xfer_is_local(ctx, grp, recipient))
 			continue;
+		GPE_ASSERT(recipient->rank < ctx->ep.n);
+		GPE_ASSERT(donor->rank < ctx->ep.n);
 
 		rec = gpe_alloc(sizeof(*rec));
 		if (!rec)
