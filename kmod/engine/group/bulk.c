@@ -101,6 +101,7 @@ static int gpe_unicast_move(struct gpe_ctx *ctx, struct gpe_local *loc,
 		return -EAGAIN;
 	}
 
+	GPE_ASSERT(rgn->bulk == gpe_set_has(loc->unicast.bulk, rank));
 	if (rgn->bulk)
 		gpe_set_del(&loc->unicast.bulk, rank);
 	else

@@ -17,6 +17,8 @@ static inline bool gpe_load_overflows(const struct gpe_ctx *ctx,
 				      struct gpe_load *load,
 				      const struct gpe_region *rgn, u32 len)
 {
+	GPE_ASSERT(load->level <= GPE_BULK_BURST);
+
 	if (unlikely(rgn->own->stable >= load->round_end)) {
 		/* An idle stream has no round trips that could drain the bucket. */
 		if (ctx->now - load->round_start >= GPE_BULK_IDLE_NS)

@@ -53,6 +53,10 @@ void gpe_clients_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_departure *dep, *next;
 
+	/* The stages have been freed. */
+	GPE_ASSERT(!grp->clients.queued[0]);
+	GPE_ASSERT(!grp->clients.queued[1]);
+
 	list_for_each_entry_safe(dep, next, &grp->clients.departures, list)
 		gpe_departure_free(ctx, dep);
 	gpe_recs_drop(ctx, &grp->clients.inbox);
@@ -93,6 +97,7 @@ void gpe_departure_free(struct gpe_ctx *ctx, struct gpe_departure *dep)
 
 	for (i = 0; i < dep->n; i++)
 		gpe_ident_put(dep->client[i].ident);
+	GPE_ASSERT(ctx->backlog >= gpe_departure_size(dep->n));
 	ctx->backlog -= gpe_departure_size(dep->n);
 	list_del(&dep->list);
 	gpe_free(dep);
@@ -105,10 +110,13 @@ void gpe_departure_queue(struct gpe_group *grp, struct gpe_departure *dep,
 	list_add_tail(&dep->list, &grp->clients.departures);
 }
 
-/* Begin one grace period for all queued departures. The previous one has ended. */
+/* Begin one grace period for all queued departures. */
 static void gpe_grace_period_begin(struct gpe_group_clients *clients)
 {
 	struct gpe_departure *dep;
+
+	/* The previous grace period has ended. */
+	GPE_ASSERT(!clients->queued[!clients->phase]);
 
 	clients->phase = !clients->phase;
 	list_for_each_entry(dep, &clients->departures, list)
@@ -119,6 +127,8 @@ static void gpe_grace_period_begin(struct gpe_group_clients *clients)
 static bool gpe_departure_report(struct gpe_ctx *ctx, struct gpe_group *grp,
 				 struct gpe_departure *dep)
 {
+	GPE_ASSERT(dep->in_grace);
+
 	/* Members that have yet to rejoin may have been told in their earlier cluster. */
 	if (list_empty(&grp->locals) || !grp->view_delivered)
 		return true;
@@ -272,6 +282,8 @@ static bool gpe_clients_connect(struct gpe_ctx *ctx, struct gpe_group *grp,
 				 first_view_link) {
 		if (gpe_vid_cmp(&loc->first_vid, &rec->view->stamp) > 0)
 			break;
+		GPE_ASSERT(loc->client);
+		GPE_ASSERT(loc->awaits_view);
 		list_del_init(&loc->first_view_link);
 		loc->awaits_view = false;
 		gpe_group_wake(ctx, grp);

@@ -107,6 +107,7 @@ static struct gpe_msg *gpe_forward_copy(struct gpe_ctx *ctx,
 	if (!msg)
 		return NULL;
 
+	GPE_ASSERT(gpe_msg_is_client_multicast(from));
 	msg->level = from->level;
 	msg->flags = from->flags;
 	msg->query_id = from->query_id;
@@ -183,6 +184,8 @@ static void gpe_route_choose(struct gpe_ctx *ctx, struct gpe_group *grp)
 	struct gpe_set candidates = gpe_route_candidates(grp);
 	struct gpe_route *route = &grp->forward.route;
 
+	GPE_ASSERT(!gpe_set_empty(candidates));
+
 	if (gpe_set_has(candidates, ctx->ep.self))
 		route->rank = ctx->ep.self;
 	else
@@ -246,9 +249,19 @@ static int gpe_route_region(struct gpe_ctx *ctx, struct gpe_group *grp,
 int gpe_forward_route(struct gpe_ctx *ctx, struct gpe_group *grp,
 		      struct gpe_region **rgn)
 {
+	GPE_ASSERT(!grp->dead);
+
 	if (!list_empty(&grp->forward.unsent))
 		return -EAGAIN;
 	return gpe_route_region(ctx, grp, rgn);
+}
+
+/* Return true if @msg is later than all messages in @list, which is sorted. */
+static bool gpe_origin_follows(const struct list_head *list,
+			       const struct gpe_msg *msg)
+{
+	return list_empty(list) ||
+	       list_last_entry(list, struct gpe_msg, q)->lamport < msg->lamport;
 }
 
 /* Send a request for the kept @msg in @rgn. Return false if out of memory. */
@@ -261,6 +274,11 @@ static bool gpe_origin_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (!request)
 		return false;
 
+	GPE_ASSERT(grp->forward.route.chosen);
+	GPE_ASSERT(!grp->forward.route.refused);
+	GPE_ASSERT(gpe_set_has(rgn->mask, grp->forward.route.rank));
+	GPE_ASSERT(gpe_origin_follows(&grp->forward.unconfirmed, msg));
+
 	request->vid = grp->forward.route.stamp;
 	request->in_doubt = msg->in_doubt;
 	gpe_region_append(ctx, rgn, request);
@@ -271,6 +289,8 @@ static bool gpe_origin_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_forward_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 		      struct gpe_region *rgn, struct gpe_msg *msg)
 {
+	GPE_ASSERT(list_empty(&grp->forward.unsent));
+
 	if (WARN_ON_ONCE(!gpe_origin_send(ctx, grp, rgn, msg)))
 		gpe_origin_release(ctx, msg);
 }
@@ -361,6 +381,9 @@ bool gpe_forward_confirmed(struct gpe_group *grp, u64 lamport)
 void gpe_forward_rx_request(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_msg *request)
 {
+	GPE_ASSERT(gpe_msg_is_client_multicast(request));
+	GPE_ASSERT(list_empty(&request->q));
+
 	gpe_client_identify(ctx, grp, request);
 	gpe_msg_get(request);
 	list_add_tail(&request->q, &grp->forward.requests);
@@ -462,6 +485,9 @@ static int gpe_ingress_multicast(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
+
+	GPE_ASSERT(gpe_set_has(grp->member_nodes, ctx->ep.self));
+	GPE_ASSERT(!gpe_vid_cmp(&gpe_stage_last(grp)->vid, &grp->stamp));
 
 	rgn = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 	if (!rgn)

@@ -225,7 +225,7 @@ static struct gpe_rec *gpe_lossy_deliver(struct gpe_ctx *ctx, void *host,
 	return &msg->rec;
 }
 
-/* Return the view in which @grp, no datagram group, delivers @l of node @rank, or NULL. */
+/* Return the view in which @grp delivers @l of node @rank, or NULL. */
 static const struct gpe_view *gpe_lossy_view(struct gpe_ctx *ctx,
 					     const struct gpe_group *grp,
 					     const struct gpe_lossy *l,
@@ -234,6 +234,8 @@ static const struct gpe_view *gpe_lossy_view(struct gpe_ctx *ctx,
 	const struct gpe_local *loc = gpe_local_by_port(ctx, l->dst_port);
 	const struct gpe_stage *st = gpe_stage_current(ctx, grp);
 	bool from_client = l->flags & GPE_MSG_CLIENT;
+
+	GPE_ASSERT(!gpe_is_dgram(&grp->props));
 
 	/* Nothing may follow the departure of a client. */
 	if (from_client && !gpe_view_has_client(ctx, grp->latest, &l->sender))
@@ -276,6 +278,10 @@ static void gpe_lossy_tx(struct gpe_ctx *ctx, struct gpe_set to,
 			       GPE_WIRE_HDR + GPE_LOSSY_LEN);
 	u32 len;
 
+	GPE_ASSERT(!gpe_set_has(to, ctx->ep.self));
+	if (l->dst_port)
+		GPE_ASSERT(gpe_set_count(to) == 1);
+
 	/* If the output is full, the message is lost. */
 	if (!p)
 		return;
@@ -296,6 +302,9 @@ static void gpe_lossy_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 {
 	struct gpe_local *loc = *ev->handle;
 	struct gpe_set to = dests->nodes;
+
+	GPE_ASSERT(!ev->rpc);
+	GPE_ASSERT(ev->len <= GPE_LOSSY_MAX);
 
 	l->vid = dests->stamp;
 	l->lamport = ++ctx->lamport;
@@ -393,6 +402,7 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		struct gpe_stage *st =
 			gpe_lossy_stage(ctx, grp, ev, gpe_set_first(to));
 
+		GPE_ASSERT(st->view);
 		dests.view = st->view;
 		dests.stamp = st->vid;
 		dests.n_sent = &st->lossy_sent;
@@ -506,6 +516,8 @@ int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags)
 	u32 i, n_dsts = 0;
 	int err;
 
+	GPE_ASSERT(gpe_dgram_ready(loc));
+
 	err = gpe_lossy_check(ctx, ev);
 	if (err)
 		return err;
@@ -553,6 +565,8 @@ gpe_lossy_peer(const struct gpe_ctx *ctx, struct gpe_lossy_state *ls, u32 rank)
 {
 	struct gpe_lossy_peer *peers;
 	u32 i;
+
+	GPE_ASSERT(rank < ctx->ep.n);
 
 	if (ls->epoch == ctx->ep.epoch && ls->n_peers == ctx->ep.n)
 		return &ls->peer[rank];

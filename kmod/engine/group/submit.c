@@ -125,6 +125,9 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_msg *msg, u32 n_vec)
 {
+	GPE_ASSERT(st == gpe_stage_last(st->grp));
+	GPE_ASSERT(!gpe_vid_cmp(&st->vid, &st->grp->stamp));
+
 	msg->dep_rec = st->order_delivered;
 	if (!n_vec)
 		return true;
@@ -134,6 +137,7 @@ static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 
 	gpe_vclock_fill(st, msg->vec);
+	GPE_ASSERT(msg->vec->n == n_vec);
 	return true;
 }
 
@@ -585,6 +589,9 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return -ENOMEM;
 	}
 
+	/* The message and those ahead of it carry the whole vector clock. */
+	GPE_ASSERT(!st || gpe_set_empty(st->vclock_dirty));
+
 	/* Nothing can fail now. A querier must know whose replies to expect. */
 	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
 		ev->view = gpe_view_get(grp->latest);
@@ -702,6 +709,8 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	u32 i, missing = ev->n_dsts;
 	u64 found = 0;
 
+	GPE_ASSERT(ev->n_dsts <= GPE_DSTS_MAX);
+
 	for (i = 0; i < ev->n_dsts; i++)
 		*gpe_dsts_slot(ev, set, &ev->dsts[i]) = i + 1;
 
@@ -792,6 +801,9 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	u32 rank = set->rank[i];
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
+
+	/* gpe_dsts_check() has seen a cell for each of the remaining copies. */
+	GPE_ASSERT(ctx->pool.n >= ev->n_dsts - i);
 
 	rgn = gpe_unicast_region(ctx, loc, rank);
 	gpe_bulk_unicast_sent(loc, rgn, rank, ev->len);
@@ -939,6 +951,12 @@ int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 
 	if (gpe_is_dgram(&loc->props))
 		return gpe_submit_dgram(ctx, ev);
+
+	/* The sender is in the latest view, and this node has its lease. */
+	GPE_ASSERT(loc->state == GPE_LS_JOINED);
+	GPE_ASSERT(gpe_set_has(loc->client ? grp->mask : grp->member_nodes,
+			       ctx->ep.self));
+	GPE_ASSERT(gpe_data_enabled(ctx));
 
 	if (gpe_backlog_full(ctx, true))
 		return -ENOMEM;
