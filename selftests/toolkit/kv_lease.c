@@ -134,6 +134,30 @@ SIM_SCENARIO(kv, lease_life)
 		SIM_CHECK(!kvt_store.proc[i]->paused);
 }
 
+/* A lease lasts for its time, and little longer, although all clocks are a tenth fast. */
+SIM_SCENARIO(kv, lease_slewed)
+{
+	const uint64_t ttl = 60000;
+	struct kvt_client *c;
+	uint64_t asked;
+	int i;
+
+	kvt_start(3, 0);
+	for (i = 0; i < KVT_REPLICAS; i++)
+		sim_node(i)->slewed = true;
+	c = kvt_client(0, NULL, NULL);
+
+	asked = sim_ms();
+	SIM_CHECK(!KVT(c, PUT("k", "", .num = ttl)).error);
+	while (exists(c, "k")) {
+		SIM_CHECK(sim_ms() < asked + ttl + ttl / 8);
+		sim_run(100);
+	}
+	if (sim_ms() < asked + ttl)
+		sim_fail("the lease has ended %d ms early",
+			 (int)(asked + ttl - sim_ms()));
+}
+
 static void ignore(void *arg, const struct gsock_result *result)
 {
 }

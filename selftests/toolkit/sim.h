@@ -203,6 +203,7 @@ struct sim_disk;
  * @sync_min_ms: is added to the duration of each sync
  * @cpu_us: if not 0, the usual time that its processes lose at each SIM_AT_* point
  * @files_copied: the next replica that starts finds that its directory is a copy
+ * @slewed: a time daemon makes its clock a tenth fast; setting this makes the clock jump ahead
  * @votes: 1; 0 suits a node that has only clients
  */
 struct sim_node {
@@ -223,6 +224,7 @@ struct sim_node {
 	uint32_t sync_min_ms;
 	uint32_t cpu_us;
 	bool files_copied;
+	bool slewed;
 	int votes;
 };
 

@@ -87,7 +87,7 @@ enum link_direction { LINK_OUT, LINK_IN };
  * @epoch: the highest epoch that the node remembers
  * @installed: when it last installed a node view, or booted
  * @ports: the last socket number
- * @clock_us: its monotonic clock, less sim->now_us
+ * @clock_us: its raw monotonic clock, less sim->now_us
  * @lease: suspends the node
  * @exclude_at: from when the others may go on without the node, or NEVER
  * @disks: those that have been mounted before; @pub.disk is the current one

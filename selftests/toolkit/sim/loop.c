@@ -27,9 +27,19 @@ const char *gsock_loop_error(const struct gsock_loop *loop)
 	return loop->error;
 }
 
-static uint64_t clock_us(const struct gsock_loop *loop)
+/* A slewed clock gains this share of the time, which is the most that adjtimex(2) permits. */
+#define SLEW_SHARE 10
+
+static uint64_t raw_clock_us(const struct gsock_loop *loop)
 {
 	return sim->now_us + node_of(loop->proc->pub.node)->clock_us;
+}
+
+static uint64_t clock_us(const struct gsock_loop *loop)
+{
+	uint64_t raw = raw_clock_us(loop);
+
+	return loop->proc->pub.node->slewed ? raw + raw / SLEW_SHARE : raw;
 }
 
 uint64_t kit_now(struct gsock_loop *loop)
@@ -40,6 +50,11 @@ uint64_t kit_now(struct gsock_loop *loop)
 uint64_t kit_now_us(struct gsock_loop *loop)
 {
 	return clock_us(loop);
+}
+
+uint64_t kit_now_raw(struct gsock_loop *loop)
+{
+	return raw_clock_us(loop) / MS;
 }
 
 /* The wall clocks of the nodes differ by up to 150 ms. */
@@ -126,11 +141,15 @@ static void run_timers(struct gsock_loop *loop)
 static uint64_t next_timer(const struct gsock_loop *loop)
 {
 	const struct kit_timer *first = TAILQ_FIRST(&loop->timers);
-	uint64_t now = clock_us(loop);
+	uint64_t now = clock_us(loop), left;
 
 	if (!first || first->expires > SIM_FOREVER)
 		return NEVER;
-	return sim->now_us + MAX(first->expires * MS, now) - now;
+
+	left = MAX(first->expires * MS, now) - now;
+	if (loop->proc->pub.node->slewed)
+		left -= left / (SLEW_SHARE + 1);
+	return sim->now_us + left;
 }
 
 /* Choose one of the ready sockets. Return whether there is one. */

@@ -55,6 +55,14 @@ uint64_t kit_now_us(struct gsock_loop *loop)
 	return t.tv_sec * US_PER_S + t.tv_nsec / NS_PER_US;
 }
 
+uint64_t kit_now_raw(struct gsock_loop *loop)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC_RAW, &t);
+	return t.tv_sec * MS_PER_S + t.tv_nsec / NS_PER_MS;
+}
+
 uint64_t kit_wall_us(void)
 {
 	struct timespec t;

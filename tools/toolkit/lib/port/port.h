@@ -35,6 +35,11 @@ int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 uint64_t kit_now(struct gsock_loop *loop);
 /* Return microseconds on the same clock. */
 uint64_t kit_now_us(struct gsock_loop *loop);
+/*
+ * Return milliseconds on a monotonic clock that no time daemon slews, whereas kit_now() and
+ * the timers can be a tenth fast or slow. This clock may stop in suspend.
+ */
+uint64_t kit_now_raw(struct gsock_loop *loop);
 /* Return microseconds since 1970 on the wall clock, which may be wrong, and may jump. */
 uint64_t kit_wall_us(void);
 /* Return 64 unpredictable bits. */

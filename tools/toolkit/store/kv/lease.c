@@ -9,7 +9,7 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
-/* The margin covers the resolution of the timers, and clocks that are 0.2 % fast. */
+/* The margin covers the resolution of the clock, and an oscillator that is 0.2 % fast. */
 #define TICK_INTERVAL_MS (KV_TICK_MS + 2)
 /* The clock before all ticks, at which even the leases exist that have ended. */
 #define BEFORE_ALL_TICKS INT64_C(-1)
@@ -148,7 +148,14 @@ int64_t kv_lease_revoke(struct kv *kv, int64_t id)
 static void tick_due(struct kit_timer *timer)
 {
 	struct kv *kv = container_of(timer, struct kv, timer);
+	uint64_t now = kit_now_raw(kv->loop);
 	struct wbuf tick = {};
+
+	/* A time daemon can speed up the timer, and Linux has no timer on the raw clock (KV7). */
+	if (now < kv->next_tick_ms) {
+		kit_timer_start(kv->loop, timer, kv->next_tick_ms - now);
+		return;
+	}
 
 	put_num(&tick, KV_TICK, 1);
 	put_num(&tick, kv->tick_id, 8);
@@ -163,6 +170,7 @@ static void tick_due(struct kit_timer *timer)
 void kv_lease_arm(struct kv *kv)
 {
 	kv->timer.fn = tick_due;
+	kv->next_tick_ms = kit_now_raw(kv->loop) + TICK_INTERVAL_MS;
 	if (has_row(kv, INT64_MIN, INT64_MAX))
 		kit_timer_start(kv->loop, &kv->timer, TICK_INTERVAL_MS);
 	else

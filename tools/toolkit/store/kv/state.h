@@ -194,6 +194,7 @@ struct kv_count {
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
  * @timer: expires when the next tick is due; pending while a lease exists
+ * @next_tick_ms: the earliest time for that tick, on the clock of kit_now_raw()
  * @shard: the state as a shard
  */
 struct kv {
@@ -227,6 +228,7 @@ struct kv {
 	uint64_t ticks;
 	uint64_t tick_id;
 	struct kit_timer timer;
+	uint64_t next_tick_ms;
 
 	struct shard shard;
 };
