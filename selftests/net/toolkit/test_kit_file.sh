@@ -181,7 +181,7 @@ try 'the majority waits for the only current copy, which is cut off' cut_off_alo
 
 divergence() {
 	share a 1 2 && kill_bg s1 && file 2 put b && kill_bg s2 &&
-		serve 1 && reports 'waiting for n2,' 1 && file 1 force &&
+		serve 1 && reports 'waiting for n2,' 1 && says 0 'move each.* away' file 1 force &&
 		file 1 put c && file 1 put d && serve 2 && ended_with 5 s2 && grep diverged s2.out &&
 		cmp b "$name.2/copy" && says 3 ^stale status 2 &&
 		mv "$name.2" saved && mkdir "$name.2" && serve 2 && has d 1 2

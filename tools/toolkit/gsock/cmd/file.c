@@ -520,7 +520,17 @@ static int file_init(struct cmd *cmd)
 
 static int file_force(struct cmd *cmd)
 {
-	return ask_local_server(cmd, FILE_FORCE);
+	int status = ask_local_server(cmd, FILE_FORCE);
+
+	if (status != EXIT_OK)
+		return status;
+
+	/* To a server that was given up, its return looks like an ordinary restart. */
+	return cmd_error(cmd, EXIT_OK,
+			 "the absent copies are given up, but could still "
+			 "serve old data and accept writes: move each, and its "
+			 "directory .gsock, away before its server starts "
+			 "again");
 }
 
 /* ---- serve ---- */
