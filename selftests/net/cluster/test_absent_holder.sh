@@ -65,6 +65,16 @@ removed_holder() {
 }
 scene 'the host of the holder is removed, and all remaining hosts reboot' removed_holder
 
+# After the reboot, no host knows of db3. So the removal itself must have waited for the holder.
+volatile_removal() {
+	configure_hosts 1 2 3 && append 'node set volatile on' 1 2 3 && start 1 2 3 &&
+		wait_for 30 all_in_view 3 1 2 3 && hold 3 "${longest[@]}" || return
+	apart 3 && wait_for 20 all_in_view 2 1 2 && on 1 gsockctl cluster remove db3 &&
+		edit '/^peer add db3/d' 1 2 && reboot 1 2 && takes_over 1 &&
+		says 1 'cannot remove itself' on 2 gsockctl cluster remove db2
+}
+scene 'likewise if the hosts are volatile' volatile_removal
+
 # db3 does not know that it has been removed, and would be a majority of three with db2.
 removed_host_returns() {
 	cluster_up 1 2 3 && power_off 3 && wait_for 20 all_in_view 2 1 2 &&

@@ -127,6 +127,56 @@ static const char *plural(unsigned int n)
 	return n == 1 ? "" : "s";
 }
 
+/*
+ * Return true if a restart of all hosts but @removed would be a first start that waits for
+ * no holder of a lock. A disk would remember the removal. An open cluster of volatile hosts
+ * needs discovery, with which a first start always waits.
+ */
+static bool can_forget_holders(const struct gsock_cluster *cluster,
+			       const struct gsock_host *removed)
+{
+	const struct gsock_host *host;
+
+	for_each_host(host, cluster)
+		if (host->id && !host_is_same(host, removed))
+			return false;
+	return !cluster->params[GSOCK_NEW].open;
+}
+
+/* A removed host does not learn when await_holders() may end. */
+static int check_removable(const struct change *change,
+			   const struct gsock_host *host)
+{
+	if (!host->self || !can_forget_holders(&change->now.cluster, host))
+		return 0;
+	return refusal(change->cmd,
+		       "the other hosts have no disk, so this host cannot "
+		       "remove itself: run the command on one of them");
+}
+
+/*
+ * Wait until the peer line of the host @removed may be deleted. Without disks, only that line
+ * keeps a restarted cluster from granting a lock that the host still holds.
+ */
+static int await_holders(struct change *change,
+			 const struct gsock_host *removed)
+{
+	const struct gsock_cluster *cluster = &change->now.cluster;
+	int ret = 0;
+
+	while (!ret && can_forget_holders(cluster, removed)) {
+		if (!cluster->cluster_id)
+			return refusal(change->cmd,
+				       "this node has left its cluster");
+		if (!cluster->unlisted_holders)
+			break;
+		ret = change_wait(change,
+				  "the locks of the removed host to end (keep "
+				  "its peer line for up to 50 s)");
+	}
+	return ret;
+}
+
 /* ---- add and replace ---- */
 
 /* Return true if @word names a running node that the record does not list. */
@@ -373,6 +423,8 @@ static int replace(struct change *change, struct edit *edit)
 		ret = get_replaced(change, cmd->argv[0], &old);
 	if (!ret)
 		ret = get_successor(change, &old, &new);
+	if (!ret && !new.id)
+		ret = check_removable(change, &old);
 	if (ret)
 		return ret;
 
@@ -382,6 +434,8 @@ static int replace(struct change *change, struct edit *edit)
 	ret = admit(change, &new);
 	if (!ret)
 		ret = change_commit(change, edit);
+	if (!ret)
+		ret = await_holders(change, &old);
 	if (!ret)
 		report(change,
 		       "Host %s is replaced. The new host has its %u vote%s.\n",
@@ -405,12 +459,16 @@ static int remove_host(struct change *change, struct edit *edit)
 	ret = check_may_change(change);
 	if (!ret)
 		ret = get_listed(change, change->cmd->argv[0], &host);
+	if (!ret && change->now.cluster.n_hosts > 1)
+		ret = check_removable(change, &host);
 	if (ret)
 		return ret;
 	host_label(&change->now.cluster, &host, label);
 
 	edit->remove = &host;
 	ret = change_commit(change, edit);
+	if (!ret)
+		ret = await_holders(change, &host);
 	if (!ret)
 		report(change,
 		       "Host %s is removed. Disable gsock.service there, and "
