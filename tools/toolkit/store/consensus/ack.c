@@ -482,15 +482,6 @@ int ack_settle(struct rsm *r)
 	return propose_compaction(r);
 }
 
-void ack_timer(struct kit_timer *timer)
-{
-	struct rsm *r = container_of(timer, struct rsm, ack_delay);
-
-	if (r->acked != r->disk.index && !r->suspended)
-		r->must_ack = true;
-	rsm_settle(r, 0);
-}
-
 /* Count a tick of silence for each other replica, and evict those that hang. */
 static void count_silence(struct rsm *r)
 {

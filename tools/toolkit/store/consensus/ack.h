@@ -3,7 +3,6 @@
 #ifndef STORE_CONSENSUS_ACK_H
 #define STORE_CONSENSUS_ACK_H
 
-#include "port/port.h"
 #include "port/wire.h"
 
 struct peer;
@@ -47,8 +46,5 @@ int ack_settle(struct rsm *r);
 
 /* Ask for a heartbeat, evict silent replicas, and save the commit index. */
 int ack_tick(struct rsm *r);
-
-/* The function of the timer rsm.ack_delay. */
-void ack_timer(struct kit_timer *timer);
 
 #endif /* STORE_CONSENSUS_ACK_H */

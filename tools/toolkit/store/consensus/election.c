@@ -324,9 +324,8 @@ static int grant_vote(struct rsm *r)
 	return term_send_vote(r, NULL);
 }
 
-static void election_timer(struct kit_timer *timer)
+void election_pass_over(struct rsm *r)
 {
-	struct rsm *r = container_of(timer, struct rsm, election.timer);
 	struct peer *p = rsm_find_peer(r, r->election.awaited);
 
 	if (p)
@@ -335,7 +334,6 @@ static void election_timer(struct kit_timer *timer)
 	/* If the whole majority is slow, its candidates must stop interrupting each other. */
 	r->election.backoff = MIN(r->election.backoff + 1, BACKOFF_MAX);
 	r->dirty = true;
-	rsm_settle(r, 0);
 }
 
 /* Give @due, another replica, some time to stand or to begin its term. */
@@ -348,7 +346,6 @@ static int await_step(struct rsm *r, const struct peer *due)
 		return 0;
 
 	e->awaited = due->addr;
-	e->timer.fn = election_timer;
 	kit_timer_start(r->loop, &e->timer, ms << e->backoff);
 
 	/* It may still be waiting for absent voters, which this VOTE ends. */

@@ -35,6 +35,9 @@ bool election_possible(const struct rsm *r);
 /* As a closed replica, stand, vote or begin a term, if the VOTEs call for that. */
 int election_step(struct rsm *r);
 
+/* election.timer has expired: stop waiting for the replica that was due. */
+void election_pass_over(struct rsm *r);
+
 /* Forget the hellos and this replica's ballot. */
 void election_reset(struct rsm *r);
 

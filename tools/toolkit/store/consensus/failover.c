@@ -479,7 +479,7 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 	return count_suspicions(r);
 }
 
-static int probe_peers(struct rsm *r)
+int failover_probe(struct rsm *r)
 {
 	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct peer *p;
@@ -509,21 +509,14 @@ static int probe_peers(struct rsm *r)
 	return count_suspicions(r);
 }
 
-static void probe_timer(struct kit_timer *timer)
+void failover_schedule_probes(struct rsm *r)
 {
-	struct rsm *r = container_of(timer, struct rsm, failover.timer);
 	struct failover *f = &r->failover;
-
-	lag_note_timer(r, timer);
-	if (!rsm_term_is_open(r))
-		return;
 
 	if (f->busy_probes)
 		f->busy_probes--;
-	kit_timer_start(r->loop, timer, f->busy_probes ? PROBE_MS : TICK_MS);
-
-	if (!r->suspended)
-		rsm_settle(r, probe_peers(r));
+	kit_timer_start(r->loop, &f->timer,
+			f->busy_probes ? PROBE_MS : TICK_MS);
 }
 
 void failover_note_activity(struct rsm *r)
@@ -542,6 +535,5 @@ void failover_begin_term(struct rsm *r)
 	f->began_at = kit_now(r->loop);
 	f->backoff = MAX(f->backoff, 1);
 	f->busy_probes = 0;
-	f->timer.fn = probe_timer;
 	kit_timer_start(r->loop, &f->timer, TICK_MS);
 }

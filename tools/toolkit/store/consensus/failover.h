@@ -104,6 +104,12 @@ void failover_tick(struct rsm *r);
 /* A client depends on the sequencer now, so watch that closely. The term must be open. */
 void failover_note_activity(struct rsm *r);
 
+/* failover.timer has expired: start it for the next round of probes. */
+void failover_schedule_probes(struct rsm *r);
+
+/* Send a round of probes, and close the term if a majority suspects its sequencer. */
+int failover_probe(struct rsm *r);
+
 /* Handle STORE_PROBE or STORE_ECHO. */
 int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 			 struct rbuf msg);

@@ -359,9 +359,8 @@ static bool deferral_delays_calls(const struct rsm *r)
 	return false;
 }
 
-static void deferral_timer(struct kit_timer *timer)
+int feed_send_deferred(struct rsm *r)
 {
-	struct rsm *r = container_of(timer, struct rsm, sequencer.deferral);
 	struct peer *p;
 	int err = 0;
 
@@ -370,7 +369,7 @@ static void deferral_timer(struct kit_timer *timer)
 	for_each_peer(p, r)
 		if (!err)
 			err = end_message(r, p);
-	rsm_check(r, err);
+	return err;
 }
 
 /* Send the message for @p now, or with the next batch of a follower that is deferred. */
@@ -388,10 +387,9 @@ static int send_or_defer(struct rsm *r, struct peer *p)
 	if (p->polled || b->failed || b->len >= MESSAGE_BYTES)
 		return end_message(r, p);
 
-	if (b->len && !s->deferral.pending) {
+	if (b->len && !r->deferral.pending) {
 		s->deferred_at = s->last;
-		s->deferral.fn = deferral_timer;
-		kit_timer_start(r->loop, &s->deferral, DEFERRAL_MS);
+		kit_timer_start(r->loop, &r->deferral, DEFERRAL_MS);
 	}
 	return 0;
 }
@@ -514,7 +512,7 @@ void feed_stop(struct rsm *r)
 	int rank;
 
 	snapshot_stop(r);
-	kit_timer_stop(r->loop, &r->sequencer.deferral);
+	kit_timer_stop(r->loop, &r->deferral);
 	for (rank = 0; rank < PEERS_MAX; rank++)
 		free(r->sequencer.messages[rank].data);
 

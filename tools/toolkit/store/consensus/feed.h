@@ -58,6 +58,9 @@ int feed_send(struct rsm *r);
 /* The sequencer has executed records. Defer the followers that were not needed for that. */
 void feed_defer_surplus(struct rsm *r);
 
+/* rsm.deferral has expired: send all that was deferred. */
+int feed_send_deferred(struct rsm *r);
+
 /* Send all that was deferred, and defer no follower. Do this before ranks change. */
 int feed_end_deferral(struct rsm *r);
 

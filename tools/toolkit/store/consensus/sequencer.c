@@ -400,22 +400,17 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 
 	if (kind == ENTRY_ROSTER)
 		note_roster(r, data);
-	kit_timer_start(r->loop, &s->run, 0);
+	kit_timer_start(r->loop, &r->run, 0);
 	return 0;
 }
 
 /* ---- the term ---- */
 
-static void run_timer(struct kit_timer *timer)
-{
-	rsm_settle(container_of(timer, struct rsm, sequencer.run), 0);
-}
-
 void sequencer_start(struct rsm *r)
 {
 	struct sequencer *s = &r->sequencer;
 
-	*s = (struct sequencer){ .active = true, .run.fn = run_timer };
+	*s = (struct sequencer){ .active = true };
 	TAILQ_INIT(&s->queue);
 }
 
@@ -439,7 +434,7 @@ void sequencer_stop(struct rsm *r)
 	}
 
 	feed_stop(r);
-	kit_timer_stop(r->loop, &s->run);
+	kit_timer_stop(r->loop, &r->run);
 	free(s->retries);
 	*s = (struct sequencer){};
 }

@@ -70,7 +70,6 @@ struct roster_request {
  * @last: the position of the last record that was queued
  * @roster_position: that of the last change of the roster
  * @origin_position: that of the last such change that has another origin
- * @run: sends a proposal that was made outside a batch
  * @retries: a hash table of the clients that have repeated a write, or NULL
  * @nretries: their number
  * @fence_position: the value of @last when a full table of @retries was last emptied
@@ -79,8 +78,7 @@ struct roster_request {
  * @roster_requests: a ring of the last requests to add or remove a replica
  * @nroster_requests: how many have ever been put there
  * @messages: for each rank, the STORE_FEED under construction
- * @deferral: sends those that were deferred
- * @deferred_at: the value of @last when that timer was started
+ * @deferred_at: the value of @last when rsm.deferral was started
  * @appended_at: when the last record was queued, on the clock of kit_now()
  * @burst_from: the position of the first record since the last pause
  */
@@ -93,7 +91,6 @@ struct sequencer {
 	uint64_t last;
 	uint64_t roster_position;
 	uint64_t origin_position;
-	struct kit_timer run;
 	struct retry *retries;
 	size_t nretries;
 	uint64_t fence_position;
@@ -101,7 +98,6 @@ struct sequencer {
 	struct roster_request roster_requests[ROSTER_REQUESTS_MAX];
 	unsigned int nroster_requests;
 	struct wbuf messages[PEERS_MAX];
-	struct kit_timer deferral;
 	uint64_t deferred_at;
 	uint64_t appended_at;
 	uint64_t burst_from;

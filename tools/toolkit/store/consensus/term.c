@@ -311,16 +311,6 @@ int term_tick(struct rsm *r)
 	return err;
 }
 
-void term_absence_timer(struct kit_timer *timer)
-{
-	struct rsm *r = container_of(timer, struct rsm, absence);
-
-	/* The election now goes on without the absent voters (R4). */
-	r->absence_expired = true;
-	r->dirty = true;
-	rsm_settle(r, 0);
-}
-
 /* ---- opening a term ---- */
 
 /**

@@ -3,7 +3,6 @@
 #ifndef STORE_CONSENSUS_TERM_H
 #define STORE_CONSENSUS_TERM_H
 
-#include "port/port.h"
 #include "port/wire.h"
 
 struct peer;
@@ -58,9 +57,6 @@ int term_begin(struct rsm *r);
 
 /* Have @r->absence_expired set after @ms, unless such a wait has begun already. */
 void term_wait_for_absent(struct rsm *r, uint64_t ms);
-
-/* The function of the timer rsm.absence. */
-void term_absence_timer(struct kit_timer *timer);
 
 /* As a closed replica, repeat the VOTE, in case a BEGIN has not reached all members. */
 int term_tick(struct rsm *r);

@@ -11,7 +11,6 @@
  * to go on without it, under a new id whose parent is the old one.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include "client/protocol.h"
 #include "consensus/roster.h"
 #include "db/db.h"

@@ -12,6 +12,7 @@
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
+#include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/version.h"
 

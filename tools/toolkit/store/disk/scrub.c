@@ -175,7 +175,7 @@ static int scrub_table(struct rsm *r, size_t *budget)
 }
 
 /* Return 1 if the pass has further steps, 0 if it is complete, or an error. */
-static int scrub_step(struct rsm *r)
+static int read_next(struct rsm *r)
 {
 	struct scrub *s = &r->scrub;
 	size_t budget = STEP_BYTES;
@@ -215,37 +215,32 @@ static void end_pass(struct rsm *r)
 	struct scrub *s = &r->scrub;
 	uint64_t pause_ms = PAUSE_FACTOR * s->steps * STEP_MS;
 
-	if (s->demand == SCRUB_DEMANDED) {
+	if (s->demand == SCRUB_DEMANDED)
 		s->demand = SCRUB_PASSED;
-		r->must_ack = true;
-	}
 	schedule_pass(r, MAX(pause_ms, PAUSE_MIN_MS));
 }
 
-static void scrub_timer(struct kit_timer *timer)
+void scrub_schedule_step(struct rsm *r)
 {
-	struct rsm *r = container_of(timer, struct rsm, scrub.timer);
 	bool urgent = r->scrub.demand == SCRUB_DEMANDED;
+
+	kit_timer_start(r->loop, &r->scrub.timer,
+			urgent ? URGENT_STEP_MS : STEP_MS);
+}
+
+int scrub_step(struct rsm *r)
+{
 	int ret;
 
-	kit_timer_start(r->loop, timer, urgent ? URGENT_STEP_MS : STEP_MS);
-
-	/* A transfer has a transaction open, and may yet be rolled back. */
-	if (r->install)
-		return;
-
 	r->scrub.steps++;
-	ret = scrub_step(r);
-	if (ret > 0)
-		return;
+	ret = read_next(r);
 	if (!ret)
 		end_pass(r);
-	rsm_settle(r, ret);
+	return ret;
 }
 
 void scrub_start(struct rsm *r, bool at_once)
 {
-	r->scrub.timer.fn = scrub_timer;
 	schedule_pass(r, at_once ? STEP_MS : PAUSE_MIN_MS);
 }
 

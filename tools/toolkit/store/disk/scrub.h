@@ -37,6 +37,12 @@ struct scrub {
 /* Begin the first pass after a pause, or @at_once. */
 void scrub_start(struct rsm *r, bool at_once);
 
+/* scrub.timer has expired: start it for the next step. */
+void scrub_schedule_step(struct rsm *r);
+
+/* Take a step. Return 1 if the pass has further steps, 0 if it is complete, or an error. */
+int scrub_step(struct rsm *r);
+
 /* Abandon the current pass, and begin no other. */
 void scrub_stop(struct rsm *r);
 

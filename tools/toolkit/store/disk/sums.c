@@ -17,7 +17,6 @@
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 
 typedef int column_fn(sqlite3 *sql, int column, sqlite3_value **value);
 

@@ -19,7 +19,6 @@
 #include "port/port.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/space.h"
 
@@ -169,8 +168,7 @@ int volume_make_room(struct rsm *r, const struct entry *entry)
 
 /* ---- returning space ---- */
 
-/* Return free pages to the file system, a bounded number at a time (SP6). */
-static int vacuum_step(struct rsm *r)
+int volume_vacuum(struct rsm *r)
 {
 	struct volume *v = &r->volume;
 	int err;
@@ -191,13 +189,6 @@ static int vacuum_step(struct rsm *r)
 	else
 		v->must_truncate = true;
 	return 0;
-}
-
-void volume_timer(struct kit_timer *timer)
-{
-	struct rsm *r = container_of(timer, struct rsm, volume.vacuum);
-
-	rsm_settle(r, vacuum_step(r));
 }
 
 /* Return whether the database has enough free pages to return them. */

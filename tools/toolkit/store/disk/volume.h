@@ -52,8 +52,8 @@ int volume_make_room(struct rsm *r, const struct entry *entry);
 /* Measure, and start the vacuum if that pays. */
 int volume_tick(struct rsm *r);
 
-/* The function of the timer volume.vacuum. */
-void volume_timer(struct kit_timer *timer);
+/* volume.vacuum has expired: return a bounded number of free pages to the file system (SP6). */
+int volume_vacuum(struct rsm *r);
 
 /* Give the blocks of the reserve file back to the file system. */
 void volume_release_reserve(struct rsm *r);

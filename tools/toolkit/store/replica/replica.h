@@ -19,7 +19,7 @@
  * From any phase it may become DAMAGED, and then has no open database (damage.c).
  *
  * Unless noted otherwise, the functions of all parts return 0, REJOIN, or an error that they
- * have described with kit_fail(). Every callback passes that value to rsm_check().
+ * have described with kit_fail(). rsm.c acts on that value at the end of each event.
  */
 #ifndef STORE_REPLICA_H
 #define STORE_REPLICA_H
@@ -136,6 +136,8 @@ struct rsm {
 	/* sequencer.c, feed.c, follow.c, failover.c and locate.c */
 	struct stream stream; /* valid while rsm_term_is_open() */
 	struct sequencer sequencer;
+	struct kit_timer run; /* sends a proposal that was made outside a batch */
+	struct kit_timer deferral; /* sends the records that were deferred */
 	struct failover failover;
 	struct lag lag;
 	struct wbuf waiters; /* the clients that wait for the next sequencer */
@@ -191,12 +193,6 @@ static inline bool rsm_term_is_open(const struct rsm *r)
 {
 	return r->phase == CATCHING_UP || r->phase == SERVING;
 }
-
-/* Rejoin, become damaged or stop, if @err says so. */
-void rsm_check(struct rsm *r, int err);
-
-/* Unless @err is set, commit, reply and acknowledge. This ends every event. */
-void rsm_settle(struct rsm *r, int err);
 
 /* Return the member of the view at @addr, or NULL. */
 struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr);

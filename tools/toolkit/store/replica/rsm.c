@@ -189,7 +189,8 @@ static int commit_and_settle(struct rsm *r)
 	return calls_flush(r);
 }
 
-void rsm_settle(struct rsm *r, int err)
+/* Unless @err is set, commit, reply and acknowledge. This ends every event. */
+static void rsm_settle(struct rsm *r, int err)
 {
 	if (!err)
 		err = term_step(r);
@@ -551,6 +552,8 @@ static int join(struct rsm *r)
 	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
+/* ---- timers ---- */
+
 static void rejoin_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, rejoin);
@@ -591,6 +594,115 @@ static void tick_timer(struct kit_timer *timer)
 	if (!err)
 		err = ack_tick(r);
 	rsm_settle(r, err);
+}
+
+static void absence_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, absence);
+
+	/* The election now goes on without the absent voters (R4). */
+	r->absence_expired = true;
+	r->dirty = true;
+	rsm_settle(r, 0);
+}
+
+static void election_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, election.timer);
+
+	election_pass_over(r);
+	rsm_settle(r, 0);
+}
+
+static void run_timer(struct kit_timer *timer)
+{
+	rsm_settle(container_of(timer, struct rsm, run), 0);
+}
+
+static void deferral_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, deferral);
+
+	rsm_check(r, feed_send_deferred(r));
+}
+
+static void ack_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, ack_delay);
+
+	if (r->acked != r->disk.index && !r->suspended)
+		r->must_ack = true;
+	rsm_settle(r, 0);
+}
+
+static void probe_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, failover.timer);
+
+	lag_note_timer(r, timer);
+	if (!rsm_term_is_open(r))
+		return;
+
+	failover_schedule_probes(r);
+	if (!r->suspended)
+		rsm_settle(r, failover_probe(r));
+}
+
+static void scrub_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, scrub.timer);
+	bool demanded = r->scrub.demand == SCRUB_DEMANDED;
+	int ret;
+
+	scrub_schedule_step(r);
+
+	/* A transfer has a transaction open, and may yet be rolled back. */
+	if (r->install)
+		return;
+
+	ret = scrub_step(r);
+	if (ret > 0)
+		return;
+
+	/* A repair waits for the ACK that reports this pass. */
+	if (!ret && demanded)
+		r->must_ack = true;
+	rsm_settle(r, ret);
+}
+
+static void vacuum_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, volume.vacuum);
+
+	rsm_settle(r, volume_vacuum(r));
+}
+
+static void readers_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, readers.turn);
+
+	if (!readers_pause_ms(r)) {
+		readers_begin_turn(r);
+		rsm_settle(r, readers_serve(r));
+		readers_end_turn(r);
+	}
+	readers_schedule(r);
+}
+
+/* The parts start and stop their timers, but each event begins and ends in this file. */
+static void init_timers(struct rsm *r)
+{
+	r->rejoin.fn = rejoin_timer;
+	r->tick.fn = tick_timer;
+	r->absence.fn = absence_timer;
+	r->election.timer.fn = election_timer;
+	r->run.fn = run_timer;
+	r->deferral.fn = deferral_timer;
+	r->ack_delay.fn = ack_timer;
+	r->failover.timer.fn = probe_timer;
+	r->scrub.timer.fn = scrub_timer;
+	r->volume.vacuum.fn = vacuum_timer;
+	r->readers.turn.fn = readers_timer;
 }
 
 /* ---- the interface ---- */
@@ -643,11 +755,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->ops = ops;
 	r->arg = arg;
 	r->stamp_fd = -1;
-	r->rejoin.fn = rejoin_timer;
-	r->tick.fn = tick_timer;
-	r->absence.fn = term_absence_timer;
-	r->ack_delay.fn = ack_timer;
-	r->volume.vacuum.fn = volume_timer;
+	init_timers(r);
 	readers_init(r);
 
 	err = configure(r, config);

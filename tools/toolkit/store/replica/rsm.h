@@ -170,6 +170,8 @@ uint64_t rsm_received(const struct rsm *rsm);
 uint64_t rsm_retain(const struct rsm *rsm);
 /* Outside of a callback: handle @err as if a callback had returned it. */
 void rsm_fail(struct rsm *rsm, int err);
+/* Likewise for an @err that is described already: rejoin, become damaged, or stop. */
+void rsm_check(struct rsm *rsm, int err);
 /*
  * Have a command of the replica itself logged: at most once, at any later time, and
  * without a result. Return 0, -EMSGSIZE, or -EAGAIN if it cannot be sent now.

@@ -10,7 +10,6 @@
  * The origin (struct store_origin) is a part of the roster. So it changes by a log entry,
  * one change at a time, and reaches every disk together with the roster.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include "client/origin.h"
@@ -22,7 +21,6 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/origin.h"
 #include "service/space.h"

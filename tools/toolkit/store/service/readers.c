@@ -10,7 +10,6 @@
 #include <sys/param.h>
 #include "port/port.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/readers.h"
 
@@ -66,8 +65,7 @@ void readers_note_contention(struct rsm *r)
 	r->readers.contended_until = kit_now(r->loop) + CONTENTION_MS;
 }
 
-/* Return for how many milliseconds the next turn has to wait. */
-static uint64_t pause_ms(const struct rsm *r)
+uint64_t readers_pause_ms(const struct rsm *r)
 {
 	const struct readers *readers = &r->readers;
 	uint64_t now_us = kit_now_us(r->loop), now = now_us / US_PER_MS;
@@ -118,36 +116,40 @@ static int serve_next(struct rsm *r)
 	return err;
 }
 
-static void take_turn(struct rsm *r)
+void readers_begin_turn(struct rsm *r)
 {
 	struct readers *readers = &r->readers;
-	uint64_t began_us = kit_now_us(r->loop);
-	int err = 0;
+
+	readers->turn_began_us = kit_now_us(r->loop);
+	readers->in_turn = true;
 
 	/* Time for which nobody else had a use is free. */
 	if (kit_now(r->loop) >= readers->contended_until)
 		readers->paid_at_us = 0;
+}
 
-	readers->in_turn = true;
-	while (!err && has_work(readers) &&
-	       kit_now_us(r->loop) - began_us < TURN_US) {
+bool readers_turn_goes_on(const struct rsm *r)
+{
+	return has_work(&r->readers) &&
+	       kit_now_us(r->loop) - r->readers.turn_began_us < TURN_US;
+}
+
+void readers_end_turn(struct rsm *r)
+{
+	r->readers.in_turn = false;
+	readers_charge_time(r, r->readers.turn_began_us);
+}
+
+int readers_serve(struct rsm *r)
+{
+	int err = 0;
+
+	while (!err && readers_turn_goes_on(r)) {
 		err = serve_next(r);
 		if (!err && r->replies.len > UNSENT_BYTES_MAX)
 			err = calls_flush(r);
 	}
-	rsm_settle(r, err);
-	readers->in_turn = false;
-
-	readers_charge_time(r, began_us);
-}
-
-static void turn_timer(struct kit_timer *timer)
-{
-	struct rsm *r = container_of(timer, struct rsm, readers.turn);
-
-	if (!pause_ms(r))
-		take_turn(r);
-	readers_schedule(r);
+	return err;
 }
 
 void readers_schedule(struct rsm *r)
@@ -155,7 +157,7 @@ void readers_schedule(struct rsm *r)
 	struct readers *readers = &r->readers;
 
 	if (has_work(readers) && !readers->turn.pending)
-		kit_timer_start(r->loop, &readers->turn, pause_ms(r));
+		kit_timer_start(r->loop, &readers->turn, readers_pause_ms(r));
 }
 
 void readers_enqueue(struct rsm *r, const struct kit_msg *msg)
@@ -186,7 +188,6 @@ void readers_enqueue(struct rsm *r, const struct kit_msg *msg)
 void readers_init(struct rsm *r)
 {
 	STAILQ_INIT(&r->readers.queue);
-	r->readers.turn.fn = turn_timer;
 }
 
 void readers_stop(struct rsm *r)

@@ -17,6 +17,7 @@ struct rsm;
  * @poll_is_next: alternates between @queue and @polls
  * @turn: starts their next turn
  * @in_turn: a turn is running, and will be charged as a whole
+ * @turn_began_us: when it began; see kit_now_us()
  * @executing: the state machine is running for a reader
  * @paid_at_us: from then on their past work is within their share; see kit_now_us()
  * @contended_until: until then that share applies; see kit_now()
@@ -28,6 +29,7 @@ struct readers {
 	bool poll_is_next;
 	struct kit_timer turn;
 	bool in_turn;
+	uint64_t turn_began_us;
 	bool executing;
 	uint64_t paid_at_us;
 	uint64_t contended_until;
@@ -44,6 +46,19 @@ void readers_enqueue(struct rsm *r, const struct kit_msg *msg);
 
 /* Arrange for the next turn, if a request or a poll is due. */
 void readers_schedule(struct rsm *r);
+
+/* Return for how many milliseconds the next turn has to wait. */
+uint64_t readers_pause_ms(const struct rsm *r);
+
+/* Begin a turn, and end it. All the time in between counts against the readers' share. */
+void readers_begin_turn(struct rsm *r);
+void readers_end_turn(struct rsm *r);
+
+/* Return whether a request or a poll is due, and the turn has time left for it. */
+bool readers_turn_goes_on(const struct rsm *r);
+
+/* Serve the requests and the polls of readers until their turn is over. */
+int readers_serve(struct rsm *r);
 
 /* A client that is no reader has made a request, so limit the readers for a while. */
 void readers_note_contention(struct rsm *r);
