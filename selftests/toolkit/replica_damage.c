@@ -12,6 +12,8 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "replica/rsm.h"
+#include "service/machine.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)
@@ -388,7 +390,7 @@ static void roll_back(struct sim_proc *p)
 {
 	struct rsm *r = host_rsm(p->node->index);
 
-	rsm_check(r, log_roll_back(r));
+	rsm_check(r, machine_roll_back(r));
 }
 
 /* After a broken transfer, a program loads rows that were last verified long ago. */

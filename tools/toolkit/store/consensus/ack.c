@@ -24,6 +24,7 @@
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/calls.h"
+#include "service/machine.h"
 #include "service/space.h"
 #include "service/version.h"
 
@@ -196,7 +197,7 @@ int ack_learn_commit_index(struct rsm *r, uint64_t index, uint64_t hash)
 		return 0;
 	}
 
-	return damage_outvoted(r, index);
+	return machine_outvoted(r, index);
 }
 
 /* Compare @claim of @p with this log, once that has come as far, and then clear it. */

@@ -22,6 +22,7 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/apply.h"
 #include "service/calls.h"
 
 int follow_start(struct rsm *r)
@@ -72,7 +73,7 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 	err = log_begin(r);
 	if (err)
 		return err;
-	err = log_append(r, entry);
+	err = apply_entry(r, entry);
 	if (err)
 		return err;
 	return calls_flush_if_full(r);

@@ -10,6 +10,7 @@
  */
 #include "consensus/install.h"
 #include "db/db.h"
+#include "disk/compat.h"
 #include "disk/log.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
@@ -18,6 +19,7 @@
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "service/calls.h"
+#include "service/machine.h"
 #include "service/version.h"
 
 /* The largest frame, which holds one row. */
@@ -56,7 +58,7 @@ int install_stop(struct rsm *r, bool undo)
 	r->install = NULL;
 	r->dirty = true;
 
-	return undo ? log_roll_back(r) : 0;
+	return undo ? machine_roll_back(r) : 0;
 }
 
 static int empty_tables(struct rsm *r)
@@ -122,7 +124,7 @@ int install_start(struct rsm *r, struct rbuf summary)
 	disk_get(&summary, &in->disk);
 	if (!sums_get(summary, &in->sums) || in->disk.term != r->stream.term)
 		return REJOIN;
-	err = version_check(r, "the running store", in->disk.version);
+	err = compat_check(r, "the running store", in->disk.version);
 	if (err)
 		return err;
 
@@ -335,7 +337,7 @@ static int commit_state(struct rsm *r, struct install *in)
 		return err;
 
 	/* The tables were replaced behind the state machine's back. */
-	err = log_load(r);
+	err = machine_load(r);
 	if (err)
 		return err;
 	scrub_start(r, true);

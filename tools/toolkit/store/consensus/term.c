@@ -31,6 +31,7 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/apply.h"
 #include "service/calls.h"
 #include "service/locate.h"
 #include "service/space.h"
@@ -353,7 +354,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	err = founding ? version_found(r, opening->version) : 0;
 	if (err)
 		goto out;
-	err = log_append(r, &entry);
+	err = apply_entry(r, &entry);
 	if (err)
 		goto out;
 	err = opening->quota ? space_log_quota(r, opening->quota) : 0;

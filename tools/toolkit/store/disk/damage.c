@@ -38,6 +38,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "service/machine.h"
 
 #define US_PER_S 1000000
 
@@ -69,15 +70,6 @@ struct damage_record damage_record_get(struct rbuf *b)
 }
 
 /* ---- becoming damaged ---- */
-
-int damage_outvoted(struct rsm *r, uint64_t index)
-{
-	r->damage.outvoted = true;
-	return kit_fail(r->loop, -EUCLEAN,
-			"its state differs from that of a majority at index "
-			"%" PRIu64,
-			index);
-}
 
 static enum damage_kind kind_of(const struct rsm *r, int err)
 {
@@ -142,7 +134,7 @@ static void wait_for_room(struct rsm *r)
 	d->was_full = true;
 
 	volume_release_reserve(r);
-	log_close(r, true);
+	machine_close(r);
 	damage_free_space(r);
 	r->phase = DAMAGED;
 }
@@ -174,7 +166,7 @@ void damage_enter(struct rsm *r, int err)
 			stamp_write(r);
 	}
 
-	log_close(r, true);
+	machine_close(r);
 	r->phase = DAMAGED;
 }
 
@@ -249,7 +241,7 @@ static int damage_reopen(struct rsm *r)
 	struct damage *d = &r->damage;
 	int err;
 
-	err = log_open(r);
+	err = machine_open(r);
 
 	/* Damage behind a full or failing disk has yet to be recorded and reported. */
 	if (d->kind == DAMAGE_FULL && damage_explains(r, err))
@@ -260,7 +252,7 @@ static int damage_reopen(struct rsm *r)
 	if (err) {
 		d->kind = kind_of(r, err) ?: DAMAGE_FAILING;
 		d->outvoted = false;
-		log_close(r, true);
+		machine_close(r);
 		return try_later(r, err);
 	}
 

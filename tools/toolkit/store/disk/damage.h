@@ -34,7 +34,7 @@ enum damage_kind {
  * struct damage - this replica's own damage
  * @kind: what is wrong
  * @cause: its description
- * @outvoted: the -EUCLEAN that is being returned comes from damage_outvoted()
+ * @outvoted: the -EUCLEAN that is being returned comes from machine_outvoted()
  * @ticks: ticks since the damage was found, or since the last damage_hear_ack()
  * @store_serves: that function was called recently
  * @delay_ticks: ticks until the next attempt at a repair
@@ -65,9 +65,6 @@ struct damage {
 /* Encode this replica's history of damage, and decode that of another. */
 void damage_record_put(struct wbuf *b, const struct rsm *r);
 struct damage_record damage_record_get(struct rbuf *b);
-
-/* Fail, because the entry at @index is durable with another hash than this replica's. */
-int damage_outvoted(struct rsm *r, uint64_t index);
 
 /* Return whether @err, which has just been described, makes the replica damaged. */
 bool damage_explains(const struct rsm *r, int err);

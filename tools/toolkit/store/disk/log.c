@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The replica's database: its summary, its log, and the application of entries.
+ * The replica's database: its summary and its log. service/apply.c applies the entries.
  *
  * The summary (struct disk) has the ids of this database and of its store, the
  * highest term in which the replica has voted, the end of the log, and the
@@ -14,20 +14,16 @@
 #include "client/protocol.h"
 #include "consensus/roster.h"
 #include "db/db.h"
+#include "disk/compat.h"
 #include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
-#include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/calls.h"
-#include "service/origin.h"
-#include "service/space.h"
-#include "service/version.h"
 
 /* "gsr3" */
 #define APPLICATION_ID 0x67737233
@@ -120,39 +116,7 @@ bool disk_newer(const struct disk *a, const struct disk *b)
 	return a->index > b->index;
 }
 
-int log_callback(struct rsm *r, int err)
-{
-	int code;
-
-	if (err >= 0)
-		return r->result.failed ? rsm_nomem(r) : 0;
-
-	/* The callback has described the error itself. */
-	if (r->stopped || r->damage.outvoted)
-		return err;
-
-	/* Later calls of SQLite may have overwritten this error. */
-	if (db_is_full(&r->db))
-		return kit_fail(r->loop, -ENOSPC, "%s: the disk is full",
-				r->db.path);
-
-	/* If a call of SQLite has failed, its error says more than @err. */
-	if (db_check_damage(&r->db))
-		return -EUCLEAN;
-	code = sqlite3_errcode(r->db.sql);
-	if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
-		return db_fail(&r->db);
-
-	if (err == -EUCLEAN)
-		return kit_fail(r->loop, err,
-				"%s is corrupt: a row fails the check of the "
-				"state machine",
-				r->db.path);
-	return kit_fail(r->loop, err, "%s: the state machine has failed: %s",
-			r->db.path, strerror(-err));
-}
-
-static int fail_corrupt(struct rsm *r)
+int log_fail_corrupt(struct rsm *r)
 {
 	return kit_fail(r->loop, -EUCLEAN, "%s: the log is corrupt",
 			r->db.path);
@@ -365,42 +329,12 @@ int log_fence(struct rsm *r)
 	return fail_fenced(r);
 }
 
-/* ---- applying entries ---- */
-
-/* A roster takes effect as soon as it is logged (R8). */
-static int apply_roster(struct rsm *r, struct rbuf data)
-{
-	struct disk *d = &r->disk;
-	struct roster roster;
-	int err;
-
-	roster_get(&data, &roster);
-	if (!rbuf_done(&data) || !roster_voters(&roster))
-		return fail_corrupt(r);
-
-	err = origin_apply(r, &roster.origin);
-	if (err)
-		return err;
-
-	d->roster = roster;
-	d->roster_index = d->index;
-
-	/* The next change waits for this one to be durable, so acknowledge now. */
-	r->must_ack = true;
-	r->replacing = false;
-	return log_save(r);
-}
+/* ---- entries ---- */
 
 int log_delete_before(struct rsm *r, uint64_t first)
 {
 	uint64_t bytes;
 	int err;
-
-	if (r->ops->compact) {
-		err = log_callback(r, r->ops->compact(r->arg, first));
-		if (err)
-			return err;
-	}
 
 	err = count_bytes(r, first, &bytes);
 	if (err)
@@ -408,19 +342,7 @@ int log_delete_before(struct rsm *r, uint64_t first)
 
 	r->first = first;
 	r->log_bytes -= bytes;
-	r->compacting = false;
 	return db_exec(&r->db, "DELETE FROM log WHERE idx < ?", "n", first);
-}
-
-/* Delete the entries before the index in @data. */
-static int apply_compaction(struct rsm *r, struct rbuf data)
-{
-	uint64_t first = get_num(&data, 8);
-
-	/* Another proposal may have deleted these entries already. */
-	if (first <= r->first || first >= r->disk.index)
-		return 0;
-	return log_delete_before(r, first);
 }
 
 int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
@@ -439,83 +361,14 @@ int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
 	return 0;
 }
 
-/* Reject the retry @e, unless it is certain that no earlier attempt was executed (R7). */
-static int check_retry(struct rsm *r, const struct entry *e)
-{
-	uint64_t index;
-	int err;
-
-	err = log_find_call(r, e->search_from, e->client, e->seq, &index);
-	if (err)
-		return err;
-	if (index) {
-		r->rejection.reason = STORE_DUPLICATE;
-		return 0;
-	}
-
-	/*
-	 * The entry may have been deleted, so the outcome is unknown. After a rollback,
-	 * the next retry might not search far enough back.
-	 */
-	if (e->search_from < r->first || e->search_from > r->disk.index)
-		r->rejection.reason = STORE_EXPIRED;
-	return 0;
-}
-
-/*
- * Execute the call @e, or set @r->rejection. The outcome depends only on the entry and the
- * state, so a replica that catches up decides by itself, and can outvote its source.
- */
-static int apply_call(struct rsm *r, uint64_t index, const struct entry *e)
-{
-	int err;
-
-	/* The search comes first, since other rejections say that no attempt has run. */
-	if (e->search_from) {
-		err = check_retry(r, e);
-		if (err || r->rejection.reason)
-			return err;
-	}
-	if (!version_admits(r, STORE_WRITE, store_version_of(e->version)) ||
-	    !space_admits_result(r))
-		return 0;
-
-	r->call = e;
-	err = r->ops->apply(r->arg, index, false, e->data, &r->result);
-	r->call = NULL;
-	return log_callback(r, err);
-}
-
-static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
-{
-	int err;
-
-	switch (e->kind) {
-	case ENTRY_CALL:
-		return apply_call(r, index, e);
-	case ENTRY_SUBMITTED:
-		err = r->ops->apply(r->arg, index, true, e->data, &r->result);
-		return log_callback(r, err);
-	case ENTRY_ROSTER:
-		return apply_roster(r, e->data);
-	case ENTRY_COMPACT:
-		return apply_compaction(r, e->data);
-	case ENTRY_VERSION:
-		return version_apply(r, e->data);
-	case ENTRY_QUOTA:
-		return space_apply_quota(r, e->data);
-	default:
-		return log_fail_unknown(r, e->kind);
-	}
-}
-
 /*
  * Insert the row of @e, which has just been applied. Its hash covers the sums of all
  * tables, and with that of the log all earlier entries, so it stands for the state (R14).
  */
-static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
+static int insert_entry(struct rsm *r, const struct entry *e,
+			unsigned int rejection, struct rbuf result,
+			struct rbuf sums)
 {
-	struct rbuf result = rbuf_of(r->result.data, r->result.len);
 	struct db_value row[] = {
 		[LOG_INDEX] = db_integer(r->disk.index),
 		[LOG_TERM] = db_integer(e->term),
@@ -527,7 +380,7 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 		[LOG_OVERSIZED] = db_integer(e->oversized),
 		[LOG_HASH] = { .type = SQLITE_NULL },
 		[LOG_SUMS] = db_bytes(sums),
-		[LOG_REJECTION] = db_integer(r->rejection.reason),
+		[LOG_REJECTION] = db_integer(rejection),
 		db_bytes(result),
 		db_bytes(e->data),
 	};
@@ -539,42 +392,38 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 			      columns);
 }
 
-int log_append(struct rsm *r, const struct entry *e)
+int log_advance(struct rsm *r, uint64_t index, uint64_t term)
 {
-	uint64_t index = origin_next_index(r, e);
-	struct wbuf *result = &r->result, *sums = &r->encoded_sums;
 	int err;
 
 	r->disk.index = index;
+	if (term == r->disk.term)
+		return 0;
 
 	/* Record where each term begins, which outlasts compaction (R12). */
-	if (e->term != r->disk.term) {
-		err = db_exec(&r->db, "INSERT INTO terms VALUES (?, ?)", "nn",
-			      index, e->term);
-		if (err)
-			return err;
-		r->disk.term = e->term;
-	}
-
-	result->len = 0;
-	r->rejection = (struct rejection){};
-	err = apply_entry(r, index, e);
+	err = db_exec(&r->db, "INSERT INTO terms VALUES (?, ?)", "nn", index,
+		      term);
 	if (err)
 		return err;
+	r->disk.term = term;
+	return 0;
+}
 
-	/* One surplus byte suffices to remember that the result was too big. */
-	if (result->len > GSOCK_CALL_MAX)
-		result->len = GSOCK_CALL_MAX + 1;
+int log_append(struct rsm *r, const struct entry *e, unsigned int rejection,
+	       struct rbuf result)
+{
+	struct wbuf *sums = &r->encoded_sums;
 
 	/* The entry includes the result, for a client that repeats its call (R7). */
-	r->log_bytes += result->len + e->data.len;
-	r->batch_bytes += result->len + e->data.len;
+	r->log_bytes += result.len + e->data.len;
+	r->batch_bytes += result.len + e->data.len;
 
 	sums->len = 0;
 	sums_put(sums, r, SUMS_REPLICATED);
 	if (sums->failed)
 		return rsm_nomem(r);
-	return insert_entry(r, e, rbuf_of(sums->data, sums->len));
+	return insert_entry(r, e, rejection, result,
+			    rbuf_of(sums->data, sums->len));
 }
 
 /* ---- opening ---- */
@@ -634,7 +483,7 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 
 	roster_get(&roster, &d->roster);
 	if (!rbuf_done(&roster) || !d->disk_id || !sums_get(sums, &r->sums))
-		return fail_corrupt(r);
+		return log_fail_corrupt(r);
 	return 0;
 }
 
@@ -677,7 +526,7 @@ static int parse_last_entry(struct rsm *r, sqlite3_stmt *row)
 	r->disk.term = sqlite3_column_int64(row, LOG_TERM);
 	r->disk.hash = sqlite3_column_int64(row, LOG_HASH);
 	if (!sums_get(db_blob(row, LOG_SUMS), &r->sums))
-		return fail_corrupt(r);
+		return log_fail_corrupt(r);
 
 	/* The sum of the log in an entry cannot include that entry. */
 	err = db_hash_row(&r->db, row, -1, &own_hash, &bytes);
@@ -714,10 +563,25 @@ static bool disk_is_consistent(const struct disk *d)
 /* Make @r->disk and the sums those of an empty database. */
 static void forget_disk(struct rsm *r)
 {
-	r->disk = (struct disk){ .version = version_oldest(r) };
+	r->disk = (struct disk){ .version = compat_oldest(r) };
 	r->sums = (struct sums){};
 	r->local_sums_changed = false;
 	scrub_restart_table(r);
+}
+
+int log_count_tables(struct rsm *r)
+{
+	uint64_t exists;
+	int err;
+
+	for (r->ntables = 0; r->ops->tables[r->ntables]; r->ntables++) {
+		err = db_num(&r->db, &exists,
+			     "SELECT 1 FROM sqlite_master WHERE name = ?", "t",
+			     r->ops->tables[r->ntables]);
+		if (err || !exists)
+			return err;
+	}
+	return 0;
 }
 
 /* Read @r->disk and the recorded sums. */
@@ -730,14 +594,14 @@ static int read_disk(struct rsm *r)
 	err = read_summary(r);
 	if (err)
 		return err;
-	err = version_count_tables(r);
+	err = log_count_tables(r);
 	if (err)
 		return err;
 	err = measure_log(r);
 	if (err)
 		return err;
 	if (!disk_is_consistent(d))
-		return fail_corrupt(r);
+		return log_fail_corrupt(r);
 
 	/* A request to create the store has ended with its view (R6). */
 	if (!d->term)
@@ -746,7 +610,6 @@ static int read_disk(struct rsm *r)
 	if (!r->first)
 		r->first = 1;
 	r->saved_commit_index = d->commit_index;
-	r->space.quota_index = d->index;
 
 	/* No entry has recorded the sums of the rows with which a database begins. */
 	return d->index ? 0 : sums_recount(r);
@@ -763,15 +626,7 @@ int log_roll_back(struct rsm *r)
 			return err;
 	}
 	r->batch = false;
-	r->result.len = 0;
-
-	err = log_begin(r);
-	if (err)
-		return err;
-	err = log_load(r);
-	if (err)
-		return err;
-	return log_commit(r);
+	return 0;
 }
 
 int log_recreate_tables(struct rsm *r)
@@ -808,13 +663,9 @@ int log_load(struct rsm *r)
 	 * A state machine with local tables rebuilds its memory from them and from the log.
 	 * A damaged row would give it a wrong state, or would pass for a changed program (R14).
 	 */
-	if (r->ops->local_tables) {
-		err = sums_verify(r);
-		if (err)
-			return err;
-	}
-
-	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+	if (r->ops->local_tables)
+		return sums_verify(r);
+	return 0;
 }
 
 /*
@@ -846,7 +697,7 @@ static int check_quota(struct rsm *r)
 			  stamp->index == r->disk.index;
 
 	if (same_entry && stamp->quota != r->disk.quota)
-		return fail_corrupt(r);
+		return log_fail_corrupt(r);
 	return 0;
 }
 
@@ -862,7 +713,7 @@ static int check_summary(struct rsm *r)
 	if (err)
 		return err;
 	if (last_roster)
-		return fail_corrupt(r);
+		return log_fail_corrupt(r);
 
 	return check_quota(r);
 }
@@ -872,7 +723,7 @@ static int log_verify(struct rsm *r)
 {
 	int err;
 
-	err = version_check_database(r);
+	err = compat_check_database(r);
 	if (err)
 		return err;
 	err = read_disk(r);
@@ -890,8 +741,7 @@ static int log_verify(struct rsm *r)
 	return sums_verify(r);
 }
 
-/* Open the stamp and the database, and verify them without a change. */
-static int examine(struct rsm *r, bool *empty)
+int log_examine(struct rsm *r, bool *empty)
 {
 	int fault, err;
 
@@ -906,14 +756,7 @@ static int examine(struct rsm *r, bool *empty)
 	if (err || fault)
 		return err ?: fault;
 
-	err = *empty ? check_stamp(r) : log_verify(r);
-	if (err || *empty)
-		return err;
-
-	/* No check of the files shows that a majority has another state (R16). */
-	if (r->stamp.damaged == DAMAGE_OUTVOTED && r->disk.index)
-		return damage_outvoted(r, r->disk.index);
-	return 0;
+	return *empty ? check_stamp(r) : log_verify(r);
 }
 
 static int prepare_statements(struct rsm *r)
@@ -946,7 +789,7 @@ char *log_schema(const struct rsm_ops *ops)
 	return sqlite3_mprintf("%s%s", schema, ops->schema);
 }
 
-static int activate(struct rsm *r, bool empty)
+int log_activate(struct rsm *r, bool empty)
 {
 	char *sql = log_schema(r->ops);
 	int err;
@@ -979,24 +822,10 @@ static void choose_disk_id(struct rsm *r)
 		d->copied = true;
 }
 
-int log_open(struct rsm *r)
+int log_adopt(struct rsm *r)
 {
-	bool empty = false;
 	int err;
 
-	err = examine(r, &empty);
-	if (err)
-		return err;
-	err = activate(r, empty);
-	if (err)
-		return err;
-
-	err = log_begin(r);
-	if (err)
-		return err;
-	err = log_load(r);
-	if (err)
-		return err;
 	choose_disk_id(r);
 
 	/*
@@ -1013,23 +842,15 @@ int log_open(struct rsm *r)
 	r->stamp.damaged = DAMAGE_NONE;
 
 	/* Write it even if it is unchanged: a record may be bad, old, or only in the cache. */
-	err = stamp_write(r);
-	if (err)
-		return err;
-
-	scrub_start(r, false);
-	return volume_measure(r);
+	return stamp_write(r);
 }
 
 void log_close(struct rsm *r, bool damaged)
 {
 	scrub_stop(r);
 	log_finalize(r);
-	if (damaged && r->ops->unload)
-		r->ops->unload(r->arg);
 
-	/* The files of a full disk are intact, and a checkpoint frees the write-ahead log. */
-	if (damaged && r->damage.kind != DAMAGE_FULL)
+	if (damaged)
 		db_abandon(&r->db);
 	else
 		db_close(&r->db);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The replica's database: its summary, its log, and the application of entries. */
+/* The replica's database: its summary and its log. */
 #ifndef STORE_DISK_LOG_H
 #define STORE_DISK_LOG_H
 
@@ -122,11 +122,22 @@ void disk_get(struct rbuf *b, struct disk *disk);
 /* Return whether the log of @a is more recent than that of @b. */
 bool disk_newer(const struct disk *a, const struct disk *b);
 
-/* Describe @err, the result of a callback of the state machine, if it is negative. */
-int log_callback(struct rsm *r, int err);
+/*
+ * Opening takes four steps: log_examine(), log_activate(), log_load() in a transaction, and
+ * log_adopt(). Call log_close() in any case.
+ */
 
-/* Open or create the database, check it, and load it. Call log_close() in any case. */
-int log_open(struct rsm *r);
+/* Open the stamp and the database, which may be *@empty, and verify them without a change. */
+int log_examine(struct rsm *r, bool *empty);
+
+/* Make the database writable. If it is @empty, create its tables. */
+int log_activate(struct rsm *r, bool empty);
+
+/* Read @r->disk and the sums, in a transaction. */
+int log_load(struct rsm *r);
+
+/* Give a copy or an unused disk a new id, commit, and write the stamp. */
+int log_adopt(struct rsm *r);
 
 /* Close the database, if it is open. If it is @damaged, its files stay as they are. */
 void log_close(struct rsm *r, bool damaged);
@@ -134,14 +145,17 @@ void log_close(struct rsm *r, bool damaged);
 /* Return the SQL that creates all tables, for sqlite3_free(), or NULL without memory. */
 char *log_schema(const struct rsm_ops *ops);
 
-/* Read @r->disk, and have the state machine load its tables, in a transaction. */
-int log_load(struct rsm *r);
-
-/* Undo the open transaction, if there is one, on the disk and in memory. */
+/* Undo the open transaction, if there is one. log_load() must follow. */
 int log_roll_back(struct rsm *r);
+
+/* Set @r->ntables. */
+int log_count_tables(struct rsm *r);
 
 /* Replace all tables by the empty ones of the oldest version, in the open transaction. */
 int log_recreate_tables(struct rsm *r);
+
+/* Fail with -EUCLEAN, because the log has what no replica writes. */
+int log_fail_corrupt(struct rsm *r);
 
 /* Stop at an entry of @kind that this build cannot apply. This always returns an error. */
 int log_fail_unknown(struct rsm *r, uint64_t kind);
@@ -153,8 +167,12 @@ int log_commit(struct rsm *r);
 /* Write @r->disk, in the open transaction. */
 int log_save(struct rsm *r);
 
-/* Log and apply @entry in the open transaction; set @r->result and @r->rejection. */
-int log_append(struct rsm *r, const struct entry *entry);
+/* Make @index and @term the end of the log, for the entry that is about to be applied. */
+int log_advance(struct rsm *r, uint64_t index, uint64_t term);
+
+/* Store @entry there, with the reason for its @rejection or 0, and with its @result. */
+int log_append(struct rsm *r, const struct entry *entry, unsigned int rejection,
+	       struct rbuf result);
 
 /* Get the @index, @from or later, at which call @seq of @client was executed, or 0. */
 int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,

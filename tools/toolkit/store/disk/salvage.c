@@ -5,6 +5,7 @@
 #include "client/protocol.h"
 #include "consensus/roster.h"
 #include "db/db.h"
+#include "disk/compat.h"
 #include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/salvage.h"
@@ -14,7 +15,6 @@
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/version.h"
 
 bool salvage_newer(const struct salvage_state *a, const struct salvage_state *b)
 {
@@ -176,7 +176,7 @@ static int check_version(struct source *source, const struct rsm_ops *ops)
 		return kit_fail(source->db.loop, -ENOMEM, "out of memory");
 	r->loop = source->db.loop;
 	r->ops = ops;
-	err = version_check(r, source->dir, version);
+	err = compat_check(r, source->dir, version);
 	free(r);
 	return err;
 }

@@ -24,6 +24,7 @@
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
+#include "disk/compat.h"
 #include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/saved.h"
@@ -39,6 +40,7 @@
 #include "service/calls.h"
 #include "service/lag.h"
 #include "service/locate.h"
+#include "service/machine.h"
 #include "service/readers.h"
 #include "service/version.h"
 
@@ -365,7 +367,7 @@ static int take_message(struct rsm *r, struct peer *p,
 
 	/* A joiner with a version that never became durable must not stop the open term (U3). */
 	if (type == STORE_VOTE &&
-	    !store_version_within(version, version_newest(r)) &&
+	    !store_version_within(version, compat_newest(r)) &&
 	    store == r->disk.id && term_vote_is_outdated(r, b))
 		return term_send_open(r, p);
 
@@ -761,7 +763,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	err = configure(r, config);
 	if (err)
 		goto free_replica;
-	err = log_open(r);
+	err = machine_open(r);
 	if (damage_explains(r, err))
 		damage_enter(r, err);
 	else if (err)
@@ -811,7 +813,7 @@ uint64_t rsm_retain(const struct rsm *r)
 
 void rsm_fail(struct rsm *r, int err)
 {
-	rsm_check(r, log_callback(r, err));
+	rsm_check(r, machine_check(r, err));
 }
 
 const char *rsm_errmsg(const struct rsm *r)

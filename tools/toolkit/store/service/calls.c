@@ -30,9 +30,11 @@
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/admin.h"
+#include "service/apply.h"
 #include "service/calls.h"
 #include "service/lag.h"
 #include "service/locate.h"
+#include "service/machine.h"
 #include "service/origin.h"
 #include "service/readers.h"
 #include "service/version.h"
@@ -296,7 +298,7 @@ static int try_poll(struct rsm *r, struct poll *poll)
 	ready = r->ops->poll(r->arg, poll->request.data, poll->memo,
 			     &r->result);
 	r->readers.executing = false;
-	err = log_callback(r, ready);
+	err = machine_check(r, ready);
 	if (err)
 		return err;
 	if (!ready)
@@ -513,7 +515,7 @@ static int write_call(struct rsm *r, const struct request *rq)
 	err = log_begin(r);
 	if (err)
 		return err;
-	err = log_append(r, &entry);
+	err = apply_entry(r, &entry);
 	if (err)
 		return err;
 
@@ -539,7 +541,7 @@ static int run_query(struct rsm *r, const struct request *rq)
 	r->readers.executing = rq->reader;
 	err = r->ops->query(r->arg, rq->data, &r->result);
 	r->readers.executing = false;
-	return log_callback(r, err);
+	return machine_check(r, err);
 }
 
 static int read_call(struct rsm *r, const struct request *rq)

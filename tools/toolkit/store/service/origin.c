@@ -22,6 +22,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/calls.h"
+#include "service/machine.h"
 #include "service/origin.h"
 #include "service/space.h"
 
@@ -71,7 +72,7 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 
 	if (r->ops->renumber) {
 		err = r->ops->renumber(r->arg, next->number, created);
-		err = log_callback(r, err);
+		err = machine_check(r, err);
 		if (err)
 			return err;
 	}
@@ -79,7 +80,7 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 		return 0;
 
 	/* A log has no gaps, and no call of the former store is repeated in this one. */
-	return log_delete_before(r, r->disk.index);
+	return machine_compact(r, r->disk.index);
 }
 
 /* ---- the requests of clients ---- */

@@ -18,6 +18,7 @@
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "service/machine.h"
 
 /* Bytes in a row of the snapshot, at most. */
 #define PIECE (64 << 10)
@@ -226,7 +227,7 @@ static int program_changed(struct rsm *r, long long index)
 {
 	/* It is the logged result that is wrong, and the replica waits for its refill. */
 	if (r->stamp.damaged == DAMAGE_OUTVOTED)
-		return damage_outvoted(r, index);
+		return machine_outvoted(r, index);
 
 	r->stopped = true;
 	return kit_fail(r->loop, -EBADMSG,
@@ -238,7 +239,7 @@ static int program_changed(struct rsm *r, long long index)
 }
 
 /*
- * Apply the commands that @log yields, which log_load() has verified. A changed program
+ * Apply the commands that @log yields, which machine_load() has verified. A changed program
  * would silently build another state from them, so a different result is an error unless
  * the replay is forced. Then it only sets *@differs.
  */

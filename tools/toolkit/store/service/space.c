@@ -18,6 +18,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "service/apply.h"
 #include "service/calls.h"
 #include "service/space.h"
 
@@ -222,7 +223,7 @@ int space_log_quota(struct rsm *r, uint64_t quota)
 				     .kind = ENTRY_QUOTA,
 				     .data = rbuf_of(&data, sizeof(data)) };
 
-	return log_append(r, &entry);
+	return apply_entry(r, &entry);
 }
 
 /* ---- making room ---- */

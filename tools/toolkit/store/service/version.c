@@ -2,49 +2,33 @@
 /*
  * The version of a store: rules U1 to U5 of toolkit.rst, after the cluster version of etcd.
  *
- * A version has two numbers, one for the formats of this library and one for the state
- * machine. A build supports a range of each. The store has one version at each index of
- * its log, and a replica behaves as that version says, whatever else its build can do.
- * So replicas of different builds write the same rows, and give the same replies.
+ * The store has one version at each index of its log, and a replica behaves as that version
+ * says, whatever else its build can do (disk/compat.c). So replicas of different builds write
+ * the same rows, and give the same replies.
  *
- * The sequencer proposes a higher version
- * when all replicas have announced that they support it.
+ * The sequencer proposes a higher version when all replicas have announced that they support it.
  */
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/roster.h"
 #include "consensus/snapshot.h"
-#include "db/db.h"
+#include "disk/compat.h"
 #include "disk/log.h"
 #include "disk/sums.h"
 #include "disk/volume.h"
-#include "port/port.h"
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/calls.h"
+#include "service/machine.h"
 #include "service/version.h"
-
-/* The formats that this build supports: of its tables, entries and messages. */
-#define FORMAT_OLDEST 1
-#define FORMAT_NEWEST 1
-
-struct store_version version_oldest(const struct rsm *r)
-{
-	return (struct store_version){ FORMAT_OLDEST, r->ops->min_version };
-}
-
-struct store_version version_newest(const struct rsm *r)
-{
-	return (struct store_version){ FORMAT_NEWEST, r->ops->version };
-}
 
 struct store_version version_offered(const struct rsm *r)
 {
 	if (r->flags & GSOCK_REPLICA_KEEP_VERSION)
 		return r->disk.version;
-	return version_newest(r);
+	return compat_newest(r);
 }
 
 /* Return the highest version that neither @a nor @b is below. */
@@ -55,55 +39,13 @@ static struct store_version lower_of(struct store_version a,
 				       MIN(a.machine, b.machine) };
 }
 
-static bool is_supported(const struct rsm *r, struct store_version version)
-{
-	return store_version_within(version_oldest(r), version) &&
-	       store_version_within(version, version_newest(r));
-}
-
-int version_check(struct rsm *r, const char *what, struct store_version version)
-{
-	struct store_version oldest = version_oldest(r);
-	struct store_version newest = version_newest(r);
-	const char *remedy = "upgrade the program on this host; a store "
-			     "cannot return to an earlier version";
-
-	if (is_supported(r, version))
-		return 0;
-
-	if (store_version_within(version, newest))
-		remedy = "first run a release that supports it on all "
-			 "replicas, until the version has risen";
-	return kit_fail(r->loop, -EPROTONOSUPPORT,
-			"%s has version %u.%u, but this build supports %u.%u "
-			"to %u.%u: %s",
-			what, version.format, version.machine, oldest.format,
-			oldest.machine, newest.format, newest.machine, remedy);
-}
-
-int version_check_database(struct rsm *r)
-{
-	uint64_t number;
-	int err;
-
-	/* No version may rename this column. A new database has no row yet. */
-	err = db_num(&r->db, &number, "SELECT version FROM replica", "");
-	if (err || !number)
-		return err;
-
-	err = version_check(r, r->db.path, store_version_of(number));
-	if (err)
-		db_decline(&r->db);
-	return err;
-}
-
 int version_check_peer(struct rsm *r, uint64_t store,
 		       struct store_version version, bool *readable)
 {
-	bool is_newer = !store_version_within(version, version_newest(r));
+	bool is_newer = !store_version_within(version, compat_newest(r));
 
-	*readable = version.format >= FORMAT_OLDEST &&
-		    version.format <= FORMAT_NEWEST;
+	*readable = version.format >= compat_oldest(r).format &&
+		    version.format <= compat_newest(r).format;
 
 	/* A disk that is empty, or belongs to another store, must stop nobody (U3). */
 	if (!store || (r->disk.id && r->disk.id != store))
@@ -111,7 +53,7 @@ int version_check_peer(struct rsm *r, uint64_t store,
 	/* Nor must one that has merely missed an upgrade. */
 	if (r->disk.id && !is_newer)
 		return 0;
-	return version_check(r, "the running store", version);
+	return compat_check(r, "the running store", version);
 }
 
 /* ---- the requests of clients ---- */
@@ -151,28 +93,6 @@ bool version_admits(struct rsm *r, unsigned int type,
 
 /* ---- the tables ---- */
 
-int version_count_tables(struct rsm *r)
-{
-	uint64_t exists;
-	int err;
-
-	for (r->ntables = 0; r->ops->tables[r->ntables]; r->ntables++) {
-		err = db_num(&r->db, &exists,
-			     "SELECT 1 FROM sqlite_master WHERE name = ?", "t",
-			     r->ops->tables[r->ntables]);
-		if (err || !exists)
-			return err;
-	}
-	return 0;
-}
-
-/* The state machine's statements are about to lose their meaning. */
-static void unload(struct rsm *r)
-{
-	if (r->ops->unload)
-		r->ops->unload(r->arg);
-}
-
 /* Raise the tables and @r->disk to @target, one step at a time. */
 static int migrate(struct rsm *r, struct store_version target)
 {
@@ -188,13 +108,13 @@ static int migrate(struct rsm *r, struct store_version target)
 			continue;
 
 		err = r->ops->migrate(r->arg, r->db.sql, version->machine);
-		err = log_callback(r, err);
+		err = machine_check(r, err);
 		if (err)
 			return err;
 	}
 
 	/* The hook of the sums sees neither new columns nor tables that were dropped. */
-	err = version_count_tables(r);
+	err = log_count_tables(r);
 	if (err)
 		return err;
 	return sums_recount(r);
@@ -204,7 +124,7 @@ int version_convert(struct rsm *r, struct store_version target)
 {
 	int err;
 
-	unload(r);
+	machine_unload(r);
 
 	/*
 	 * This disk has logged a version that never became durable. There is no
@@ -214,7 +134,7 @@ int version_convert(struct rsm *r, struct store_version target)
 		err = log_recreate_tables(r);
 		if (err)
 			return err;
-		r->disk.version = version_oldest(r);
+		r->disk.version = compat_oldest(r);
 	}
 	return migrate(r, target);
 }
@@ -224,7 +144,7 @@ static int raise_version(struct rsm *r, struct store_version target)
 {
 	int err;
 
-	err = version_check(r, "the running store", target);
+	err = compat_check(r, "the running store", target);
 	if (err)
 		return err;
 	if (store_version_within(target, r->disk.version))
@@ -232,7 +152,7 @@ static int raise_version(struct rsm *r, struct store_version target)
 
 	/* A snapshot that is being sent lacks the new tables, so it starts again. */
 	snapshot_stop(r);
-	unload(r);
+	machine_unload(r);
 
 	err = migrate(r, target);
 	if (err)
@@ -240,7 +160,7 @@ static int raise_version(struct rsm *r, struct store_version target)
 	err = log_save(r);
 	if (err)
 		return err;
-	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+	return machine_check(r, r->ops->load(r->arg, r->db.sql));
 }
 
 int version_apply(struct rsm *r, struct rbuf data)
@@ -256,7 +176,7 @@ int version_apply(struct rsm *r, struct rbuf data)
 
 struct store_version version_common(const struct rsm *r)
 {
-	struct store_version common = version_newest(r);
+	struct store_version common = compat_newest(r);
 	const struct peer *p;
 
 	for_each_peer(p, r)

@@ -8,19 +8,8 @@
 
 struct rsm;
 
-/* Return the oldest and the newest version that this build supports. */
-struct store_version version_oldest(const struct rsm *r);
-struct store_version version_newest(const struct rsm *r);
-
 /* Return the newest version to which this replica lets the store rise. */
 struct store_version version_offered(const struct rsm *r);
-
-/* Fail with -EPROTONOSUPPORT unless this build supports the @version that @what has. */
-int version_check(struct rsm *r, const char *what,
-		  struct store_version version);
-
-/* Likewise for the database, after db_examine(). A failure leaves it unchanged. */
-int version_check_database(struct rsm *r);
 
 /*
  * Another member has a disk of @store with @version. Fail if this replica cannot be a part
@@ -32,9 +21,6 @@ int version_check_peer(struct rsm *r, uint64_t store,
 /* Return whether the store serves a request of @version. If not, set @r->rejection. */
 bool version_admits(struct rsm *r, unsigned int type,
 		    struct store_version version);
-
-/* Set @r->ntables. */
-int version_count_tables(struct rsm *r);
 
 /* Give the tables, which must be empty, the version @target. */
 int version_convert(struct rsm *r, struct store_version target);
