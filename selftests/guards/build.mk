@@ -5,7 +5,7 @@
 
 guard_dir := $(B)/guards
 guard_replica_src := $(wildcard $(patsubst %,tools/toolkit/store/%/*.c,consensus disk replica \
-	service))
+	service state))
 guard_copies = $(addprefix $(guard_dir)/src/,$(1))
 guard_engine := $(call guard_copies,$(engine_src)) selftests/guards/guard.c
 guard_replica := $(call guard_copies,$(guard_replica_src)) selftests/guards/guard.c

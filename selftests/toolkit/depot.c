@@ -5,7 +5,8 @@
  */
 #include <stdio.h>
 #include "client/client.h"
-#include "consensus/roster.h"
+#include "disk/roster.h"
+#include "state/quorum.h"
 #include "depot.h"
 
 struct depot *depot;

@@ -13,11 +13,12 @@
  */
 #include <stdio.h>
 #include <sys/param.h>
-#include "consensus/roster.h"
-#include "disk/damage.h"
+#include "consensus/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
+#include "state/quorum.h"
 #include "disk_faults.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

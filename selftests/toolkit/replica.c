@@ -11,7 +11,7 @@
  * - After the faults have ended, calls succeed and all replicas catch up.
  */
 #include <sqlite3.h>
-#include "consensus/roster.h"
+#include "disk/roster.h"
 #include "disk_faults.h"
 #include "replica.h"
 #include "replica/constants.h"

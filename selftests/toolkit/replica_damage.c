@@ -2,12 +2,13 @@
 /* Damage to a minority of the replicas: R13 to R18. The checkers of replica.c apply. */
 #include <stdio.h>
 #include "consensus/feed.h"
-#include "consensus/roster.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
+#include "state/quorum.h"
 #include "replica.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scripted failures of gsock_replica. The checkers of replica.c apply to all. */
 #include <stdio.h>
+#include "consensus/damage.h"
 #include "consensus/feed.h"
-#include "consensus/roster.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
+#include "state/quorum.h"
 #include "replica.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

@@ -5,8 +5,9 @@
  */
 #include "consensus/ack.h"
 #include "consensus/feed.h"
-#include "consensus/roster.h"
 #include "consensus/term.h"
+#include "disk/roster.h"
+#include "state/quorum.h"
 #include "replica.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Stores that are full: rules SP1 to SP6 of toolkit.rst. */
-#include "consensus/roster.h"
+#include "disk/roster.h"
+#include "state/quorum.h"
 #include "depot.h"
-#include "disk/damage.h"
+#include "consensus/damage.h"
 #include "replica/constants.h"
 
 #define H(i) (&depot->host[i])

@@ -2,6 +2,7 @@
 /* A key-value store that is full: rules SP1, SP2 and SP4 of toolkit.rst. */
 #include "kv_ops.h"
 #include "kv_test.h"
+#include "disk/log.h"
 #include "replica/constants.h"
 #include "replica/replica.h"
 #include "service/space.h"
@@ -137,7 +138,7 @@ SIM_SCENARIO(space, kv_results_are_limited)
 	sim_resume(kvt_store.proc[1]);
 	sim_resume(kvt_store.proc[2]);
 
-	SIM_CHECK(!SIM_UNTIL(space_log_size(r) > 400 * KB, 5000));
+	SIM_CHECK(!SIM_UNTIL(log_size(r) > 400 * KB, 5000));
 	SIM_CHECK(!KVT(c, DEL("a")).error);
 }
 

@@ -11,12 +11,13 @@
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/ack.h"
+#include "consensus/damage.h"
 #include "consensus/feed.h"
-#include "consensus/roster.h"
 #include "consensus/term.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/scrub.h"
+#include "disk/stamp.h"
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -27,6 +28,7 @@
 #include "service/machine.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/quorum.h"
 
 /* The delay of an ACK to a replica without polls. */
 #define ACK_DELAY_MS 50

@@ -17,12 +17,13 @@
  */
 #include <sys/param.h>
 #include "consensus/election.h"
-#include "consensus/roster.h"
 #include "consensus/term.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "port/port.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "state/quorum.h"
 
 /* How long a majority waits for the other replicas. */
 #define ABSENT_MS 1000

@@ -17,10 +17,10 @@
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/failover.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
+#include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/constants.h"

@@ -19,19 +19,19 @@
  */
 #include <sys/param.h>
 #include "client/protocol.h"
+#include "consensus/damage.h"
 #include "consensus/failover.h"
 #include "consensus/feed.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
-#include "consensus/snapshot.h"
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/snapshot.h"
 
 /* A message takes no further record beyond this size. */
 #define MESSAGE_BYTES (64 << 10)

@@ -17,13 +17,13 @@
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "disk/log.h"
-#include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/apply.h"
 #include "service/calls.h"
+#include "service/space.h"
 
 int follow_start(struct rsm *r)
 {
@@ -66,7 +66,7 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 {
 	int err;
 
-	err = volume_make_room(r, entry);
+	err = space_make_room(r, entry);
 	if (err)
 		return err;
 

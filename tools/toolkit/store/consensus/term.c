@@ -21,11 +21,11 @@
 #include "consensus/failover.h"
 #include "consensus/follow.h"
 #include "consensus/install.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
+#include "disk/stamp.h"
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -36,6 +36,7 @@
 #include "service/locate.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/quorum.h"
 
 void term_wait_for_absent(struct rsm *r, uint64_t ms)
 {

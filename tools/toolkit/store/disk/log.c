@@ -12,11 +12,10 @@
  */
 #include <inttypes.h>
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "db/db.h"
 #include "disk/compat.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
@@ -296,6 +295,13 @@ static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 		      "SELECT sum(length(result) +"
 		      " length(data)) FROM log WHERE idx < ?",
 		      "n", before);
+}
+
+uint64_t log_size(const struct rsm *r)
+{
+	uint64_t entries = r->disk.index + 1 - r->first;
+
+	return r->log_bytes + entries * ENTRY_OVERHEAD;
 }
 
 static int fail_fenced(struct rsm *r)

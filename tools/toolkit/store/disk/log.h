@@ -4,14 +4,17 @@
 #define STORE_DISK_LOG_H
 
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "db/db.h"
+#include "disk/roster.h"
 #include "port/wire.h"
 
 struct rsm;
 struct rsm_ops;
 
 #define DB_FILE "replica.db"
+
+/* What a log entry takes besides its command and its result, roughly. */
+#define ENTRY_OVERHEAD 128
 
 /**
  * struct disk - the summary of a database; an empty one has only @disk_id
@@ -173,6 +176,9 @@ int log_advance(struct rsm *r, uint64_t index, uint64_t term);
 /* Store @entry there, with the reason for its @rejection or 0, and with its @result. */
 int log_append(struct rsm *r, const struct entry *entry, unsigned int rejection,
 	       struct rbuf result);
+
+/* Return the size of the log in bytes. */
+uint64_t log_size(const struct rsm *r);
 
 /* Get the @index, @from or later, at which call @seq of @client was executed, or 0. */
 int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,

@@ -9,13 +9,10 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include "client/protocol.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/saved.h"
-#include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
 #include "replica/replica.h"
 
 #define ENTRIES_FILE "entries.db"
@@ -215,6 +212,17 @@ int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep)
 	return 0;
 }
 
+void saved_free_space(struct rsm *r)
+{
+	char name[DB_NAME_MAX + 1];
+
+	if (!db_find_subdir(r->dir, DAMAGED_PREFIX, 0, name))
+		return;
+	if (!db_remove_subdir(r->loop, r->dir, name))
+		db_warn("%s/%s was deleted, because the disk is short of space",
+			r->dir, name);
+}
+
 /* ---- the list for the status ---- */
 
 static uint64_t subdir_size(const struct rsm *r, const char *name)
@@ -254,6 +262,14 @@ static void list_subdirs(const struct rsm *r, const char *prefix,
 	}
 }
 
+void saved_find(const struct rsm *r, struct saved_list *list)
+{
+	*list = (struct saved_list){};
+	list_subdirs(r, DAMAGED_PREFIX, list);
+	list_subdirs(r, OBSOLETE_PREFIX, list);
+	list_subdirs(r, SAVED_PREFIX, list);
+}
+
 void saved_put_list(struct wbuf *b, const struct saved_list *list)
 {
 	const struct saved_dir *dir;
@@ -267,7 +283,7 @@ void saved_put_list(struct wbuf *b, const struct saved_list *list)
 	}
 }
 
-void saved_take_list(struct peer *p, struct rbuf msg)
+void saved_get_list(struct rbuf msg, struct saved_list *to)
 {
 	struct saved_list list = {};
 	struct saved_dir *dir;
@@ -284,34 +300,5 @@ void saved_take_list(struct peer *p, struct rbuf msg)
 		dir->expendable = get_num(&msg, 1);
 	}
 	if (rbuf_done(&msg))
-		p->saved = list;
-}
-
-int saved_tick(struct rsm *r)
-{
-	struct saved_list list = {};
-	struct wbuf b = {};
-	struct peer *p;
-	int err = 0;
-
-	if (r->suspended || !r->npeers)
-		return 0;
-
-	list_subdirs(r, DAMAGED_PREFIX, &list);
-	list_subdirs(r, OBSOLETE_PREFIX, &list);
-	list_subdirs(r, SAVED_PREFIX, &list);
-	rsm_message(r, &b, STORE_SAVED);
-	saved_put_list(&b, &list);
-
-	for_each_peer(p, r) {
-		/* An empty list is sent only to withdraw an earlier one. */
-		bool is_due = list.count || p->has_saved_list;
-
-		if (err || !is_due || kit_backlog(r->sock, &p->addr))
-			continue;
-		p->has_saved_list = list.count > 0;
-		err = rsm_unicast(r, p, &b);
-	}
-	free(b.data);
-	return err;
+		*to = list;
 }

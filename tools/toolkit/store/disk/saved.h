@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The subdirectories in which a replica saves what it gives up (R12 and R18 in toolkit.rst).
- * Functions return 0, REJOIN, or an error that they have described with kit_fail().
+ * Functions return 0, or an error that they have described with kit_fail().
  */
 #ifndef STORE_DISK_SAVED_H
 #define STORE_DISK_SAVED_H
 
 #include "port/wire.h"
+
+struct rsm;
 
 /* These may have a client's write that the store lacks, so only the operator deletes them. */
 #define SAVED_PREFIX "saved-"
@@ -17,9 +19,6 @@
 
 #define SAVED_LIST_MAX 8
 #define SAVED_NAME_MAX 63
-
-struct peer;
-struct rsm;
 
 /**
  * struct saved_list - the subdirectories of one replica, for the status
@@ -47,12 +46,14 @@ struct saved_list {
 int saved_write_surplus(struct rsm *r);
 /* Delete the subdirectories with @prefix, which is not SAVED_PREFIX, except for @keep. */
 int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep);
+/* Delete the damaged files that were moved aside, since the store needs their space. */
+void saved_free_space(struct rsm *r);
 
-/* Look for the subdirectories, and name them to the other members in a STORE_SAVED. */
-int saved_tick(struct rsm *r);
-/* Handle STORE_SAVED. @msg follows the head. */
-void saved_take_list(struct peer *p, struct rbuf msg);
+/* Look for the subdirectories. */
+void saved_find(const struct rsm *r, struct saved_list *list);
 /* Append "truncated:1 count:1", and for each entry "name:text bytes:8 expendable:1". */
 void saved_put_list(struct wbuf *b, const struct saved_list *list);
+/* Decode all of @msg into @to, which stays unchanged if @msg is malformed. */
+void saved_get_list(struct rbuf msg, struct saved_list *to);
 
 #endif /* STORE_DISK_SAVED_H */

@@ -12,10 +12,10 @@
  */
 #include "db/db.h"
 #include "db/salvage.h"
-#include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/stamp.h"
 #include "port/port.h"
+#include "port/wire.h"
 #include "replica/replica.h"
 
 #define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
@@ -178,4 +178,19 @@ void stamp_close(struct rsm *r)
 	if (r->stamp_fd >= 0)
 		db_stamp_close(r->stamp_fd);
 	r->stamp_fd = -1;
+}
+
+void damage_record_put(struct wbuf *b, const struct rsm *r)
+{
+	put_num(b, r->stamp.record.count, 8);
+	put_num(b, r->stamp.record.time, 8);
+}
+
+struct damage_record damage_record_get(struct rbuf *b)
+{
+	struct damage_record record;
+
+	record.count = get_num(b, 8);
+	record.time = get_num(b, 8);
+	return record;
 }

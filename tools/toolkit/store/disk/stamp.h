@@ -3,12 +3,31 @@
 #ifndef STORE_DISK_STAMP_H
 #define STORE_DISK_STAMP_H
 
-#include "disk/damage.h"
 #include "disk/sums.h"
 
+struct rbuf;
 struct rsm;
+struct wbuf;
 
 #define STAMP_FILE "replica.stamp"
+
+/**
+ * struct damage_record - the history of a replica's directory, which outlasts a repair
+ * @count: how often it was found damaged
+ * @time: when it last was, in seconds since 1970
+ */
+struct damage_record {
+	uint64_t count;
+	uint64_t time;
+};
+
+enum damage_kind {
+	DAMAGE_NONE,
+	DAMAGE_CORRUPT, /* the files are not what was written */
+	DAMAGE_OUTVOTED, /* they are, but a majority has another state */
+	DAMAGE_FAILING, /* a write or a sync has failed */
+	DAMAGE_FULL, /* the files are intact, but a write has found no space */
+};
 
 /**
  * struct stamp - the file beside the database (R10); all its fields are words
@@ -56,5 +75,9 @@ int stamp_update(struct rsm *r);
 
 /* Close the file, if it is open. */
 void stamp_close(struct rsm *r);
+
+/* Encode this replica's history of damage, and decode that of another. */
+void damage_record_put(struct wbuf *b, const struct rsm *r);
+struct damage_record damage_record_get(struct rbuf *b);
 
 #endif /* STORE_DISK_STAMP_H */

@@ -109,14 +109,6 @@ int sums_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
 	return 0;
 }
 
-int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
-		  const struct db_value *old, const struct db_value *row,
-		  int columns)
-{
-	return sums_write_row(r, TABLE_STATE_MACHINE + table, stmt, old, row,
-			      columns);
-}
-
 int sums_check_tracking(struct rsm *r)
 {
 	if (!r->sums_failed)

@@ -10,17 +10,12 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/param.h>
-#include "consensus/roster.h"
-#include "consensus/snapshot.h"
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/saved.h"
 #include "disk/volume.h"
 #include "port/port.h"
-#include "replica/peer.h"
 #include "replica/replica.h"
-#include "service/calls.h"
-#include "service/space.h"
 
 #define RESERVE_FILE DB_FILE "-reserve"
 /* The reserve file has this size, but at most this fraction of the file system. */
@@ -32,8 +27,6 @@
  * the write-ahead log, and a deletion also adds to the history.
  */
 #define VOLUME_PER_QUOTA 6
-/* The log and the state each have a call, both in the WAL and then in the database. */
-#define COPIES_OF_A_CALL 4
 /* One step of the vacuum returns at most so many bytes. A pause follows it. */
 #define VACUUM_STEP (1 << 20)
 #define VACUUM_PAUSE_MS 10
@@ -88,7 +81,7 @@ int volume_measure(struct rsm *r)
 	err = db_count_pages(&r->db, &v->used, &v->unused);
 	if (err)
 		return err;
-	v->state_bytes = v->used - MIN(v->used, space_log_size(r));
+	v->state_bytes = v->used - MIN(v->used, log_size(r));
 	v->measured = r->disk.index;
 
 	available = db_size(&r->db);
@@ -105,65 +98,9 @@ int volume_measure(struct rsm *r)
 	return db_limit_wal(&r->db, v->wal_limit);
 }
 
-uint64_t rsm_capacity(const struct rsm *r)
+bool volume_copy_fits(const struct rsm *r, uint64_t capacity)
 {
-	return r->volume.capacity;
-}
-
-bool volume_copy_fits_everywhere(const struct rsm *r)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r)
-		if (p->capacity * VOLUME_PER_QUOTA < 2 * r->volume.used)
-			return false;
-	return true;
-}
-
-/* Return how much space the open transaction may need once it has @entry too. */
-static uint64_t space_for_entry(const struct rsm *r, const struct entry *entry)
-{
-	uint64_t bytes = COPIES_OF_A_CALL * (r->batch_bytes + entry->data.len);
-	bool may_take_snapshot = entry->kind == ENTRY_COMPACT ||
-				 entry->kind == ENTRY_SUBMITTED;
-
-	if (may_take_snapshot && r->ops->compact)
-		bytes += 2 * MAX(space_usage(r).live, r->volume.state_bytes);
-	return bytes;
-}
-
-int volume_make_room(struct rsm *r, const struct entry *entry)
-{
-	uint64_t margin = r->volume.wal_limit;
-	uint64_t needed;
-	bool done;
-	int err;
-
-	if (!snapshot_in_progress(r))
-		return 0;
-
-	/* The margin of the first entry of a batch covers the small ones that follow. */
-	needed = space_for_entry(r, entry);
-	if (r->batch_bytes && needed < margin)
-		return 0;
-
-	/* The checkpoint may add the whole write-ahead log to the database. */
-	if (db_wal_size(&r->db) <= r->volume.wal_limit ||
-	    db_file_system(r->dir).free >=
-		    needed + margin + db_wal_size(&r->db))
-		return 0;
-
-	db_warn("store %s restarts a snapshot transfer, because the writes "
-		"during it have filled the sequencer's disk: free some space "
-		"in %s, or pause the writes",
-		r->store, r->dir);
-
-	/* A failed commit would end the transfers too, and the store would lack two replicas. */
-	snapshot_stop(r);
-	err = calls_flush(r);
-	if (err)
-		return err;
-	return db_checkpoint(&r->db, &done);
+	return capacity * VOLUME_PER_QUOTA >= 2 * r->volume.used;
 }
 
 /* ---- returning space ---- */
@@ -209,15 +146,12 @@ static int truncate_files(struct rsm *r)
 	bool done;
 	int err;
 
-	err = calls_flush(r);
-	if (err)
-		return err;
 	err = db_checkpoint(&r->db, &done);
 	r->volume.must_truncate = !done;
 	return err;
 }
 
-int volume_tick(struct rsm *r)
+int volume_tick(struct rsm *r, bool is_redundant)
 {
 	struct volume *v = &r->volume;
 	bool idle = v->ticked == r->disk.index;
@@ -225,12 +159,7 @@ int volume_tick(struct rsm *r)
 	bool is_short;
 	int err;
 
-	/* A transfer has a transaction open. */
-	if (r->install)
-		return 0;
 	v->ticked = r->disk.index;
-	if (r->phase == SERVING)
-		r->damage.was_full = false;
 
 	if (v->must_truncate) {
 		err = truncate_files(r);
@@ -244,8 +173,8 @@ int volume_tick(struct rsm *r)
 
 	/* With less, a snapshot transfer might not fit. */
 	is_short = v->capacity < v->used / 2;
-	if (is_short && rsm_votes(r) && roster_settled(r))
-		damage_free_space(r);
+	if (is_short && is_redundant)
+		saved_free_space(r);
 
 	v->vacuum_pays = vacuum_pays(r, idle);
 	if (paid && v->vacuum_pays && !v->vacuum.pending)

@@ -5,7 +5,6 @@
 
 #include "port/port.h"
 
-struct entry;
 struct rsm;
 
 /* The largest quota, and the capacity of a file system of unknown size. */
@@ -40,17 +39,15 @@ struct volume {
 /* Refill the reserve file, and update @r->volume. */
 int volume_measure(struct rsm *r);
 
-/* Return whether each member has room for a second copy of this database. */
-bool volume_copy_fits_everywhere(const struct rsm *r);
+/* Return whether a replica with @capacity has room for a second copy of this database. */
+bool volume_copy_fits(const struct rsm *r, uint64_t capacity);
 
 /*
- * Call this before @entry is logged. The write-ahead log cannot be emptied while this replica
- * sends its state. If @entry might not fit for that reason, end the transfers, and commit.
+ * Measure, and start the vacuum if that pays. If volume.must_truncate is set, no transaction
+ * may be open. With @is_redundant, a majority has the store's data, so the damaged files that
+ * were moved aside are deleted if space is short.
  */
-int volume_make_room(struct rsm *r, const struct entry *entry);
-
-/* Measure, and start the vacuum if that pays. */
-int volume_tick(struct rsm *r);
+int volume_tick(struct rsm *r, bool is_redundant);
 
 /* volume.vacuum has expired: return a bounded number of free pages to the file system (SP6). */
 int volume_vacuum(struct rsm *r);

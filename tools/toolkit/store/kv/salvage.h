@@ -4,8 +4,8 @@
 #define STORE_KV_SALVAGE_H
 
 #include "backup/backup.h"
-#include "disk/salvage.h"
 #include "kv/kv.h"
+#include "replica/salvage.h"
 
 enum kv_loss {
 	KV_MISSING, /* the key's value is lost, and the backup lacks the key */

@@ -8,9 +8,9 @@
 #include "consensus/election.h"
 #include "consensus/failover.h"
 #include "consensus/feed.h"
-#include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/saved.h"
+#include "disk/stamp.h"
 #include "port/port.h"
 #include "replica/constants.h"
 

@@ -27,14 +27,14 @@
 #include <errno.h>
 #include <sys/queue.h>
 #include "client/protocol.h"
+#include "consensus/damage.h"
 #include "consensus/election.h"
 #include "consensus/failover.h"
 #include "consensus/follow.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"

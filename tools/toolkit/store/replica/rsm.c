@@ -15,20 +15,21 @@
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/ack.h"
+#include "consensus/damage.h"
 #include "consensus/election.h"
 #include "consensus/failover.h"
 #include "consensus/feed.h"
 #include "consensus/follow.h"
 #include "consensus/install.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
 #include "disk/compat.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
+#include "disk/sums.h"
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -43,6 +44,7 @@
 #include "service/machine.h"
 #include "service/readers.h"
 #include "service/version.h"
+#include "state/quorum.h"
 
 /* Entries that the log keeps, unless the settings say otherwise. */
 #define RETAIN_DEFAULT 100000
@@ -313,7 +315,7 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		feed_take_follow(r, p, b);
 		return 0;
 	case STORE_SAVED:
-		saved_take_list(p, b);
+		saved_get_list(b, &p->saved);
 		return 0;
 	case STORE_PROPOSE:
 		return sequencer_take_proposal(r, b);
@@ -563,6 +565,24 @@ static void rejoin_timer(struct kit_timer *timer)
 	rsm_check(r, join(r));
 }
 
+static int tend_volume(struct rsm *r)
+{
+	int err;
+
+	/* A transfer has a transaction open. */
+	if (r->install)
+		return 0;
+	if (r->phase == SERVING)
+		r->damage.was_full = false;
+
+	if (r->volume.must_truncate) {
+		err = calls_flush(r);
+		if (err)
+			return err;
+	}
+	return volume_tick(r, rsm_votes(r) && roster_settled(r));
+}
+
 static void tick_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, tick);
@@ -575,7 +595,7 @@ static void tick_timer(struct kit_timer *timer)
 	failover_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 
-	err = saved_tick(r);
+	err = admin_announce_saved(r);
 	if (err) {
 		rsm_check(r, err);
 		return;
@@ -590,7 +610,7 @@ static void tick_timer(struct kit_timer *timer)
 	if (r->db.sql)
 		err = db_check_files(&r->db);
 	if (!err)
-		err = volume_tick(r);
+		err = tend_volume(r);
 	if (!err)
 		err = term_tick(r);
 	if (!err)
@@ -806,6 +826,14 @@ int rsm_submit(struct rsm *r, const void *data, size_t len)
 	return 0;
 }
 
+int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
+		  const struct db_value *old, const struct db_value *row,
+		  int columns)
+{
+	return sums_write_row(r, TABLE_STATE_MACHINE + table, stmt, old, row,
+			      columns);
+}
+
 uint64_t rsm_retain(const struct rsm *r)
 {
 	return r->retain;
@@ -848,6 +876,11 @@ uint64_t rsm_first(const struct rsm *r)
 uint64_t rsm_commit_index(const struct rsm *r)
 {
 	return r->disk.commit_index;
+}
+
+uint64_t rsm_capacity(const struct rsm *r)
+{
+	return r->volume.capacity;
 }
 
 uint64_t rsm_received(const struct rsm *r)

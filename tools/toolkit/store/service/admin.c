@@ -17,14 +17,16 @@
 #include <stdio.h>
 #include "client/origin.h"
 #include "client/protocol.h"
+#include "consensus/damage.h"
 #include "consensus/election.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/saved.h"
+#include "disk/stamp.h"
 #include "disk/volume.h"
+#include "port/port.h"
 #include "port/wire.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
@@ -35,6 +37,7 @@
 #include "service/lag.h"
 #include "service/origin.h"
 #include "service/space.h"
+#include "state/quorum.h"
 
 /* The state of a replica, as the operator sees it. */
 enum replica_state {
@@ -450,7 +453,7 @@ static void put_limits(struct rsm *r)
 	put_text(&r->result, full);
 	put_num(&r->result, usage.live, 8);
 	put_num(&r->result, usage.history, 8);
-	put_num(&r->result, space_log_size(r), 8);
+	put_num(&r->result, log_size(r), 8);
 	put_num(&r->result, r->disk.quota, 8);
 	put_num(&r->result, space_capacity(r), 8);
 }
@@ -483,6 +486,33 @@ static void put_status(struct rsm *r)
 		if (position < 0 || has_other_disk(r, &disk->roster, position))
 			put_spare(r, p);
 	}
+}
+
+int admin_announce_saved(struct rsm *r)
+{
+	struct saved_list list;
+	struct wbuf b = {};
+	struct peer *p;
+	int err = 0;
+
+	if (r->suspended || !r->npeers)
+		return 0;
+
+	saved_find(r, &list);
+	rsm_message(r, &b, STORE_SAVED);
+	saved_put_list(&b, &list);
+
+	for_each_peer(p, r) {
+		/* An empty list is sent only to withdraw an earlier one. */
+		bool is_due = list.count || p->has_saved_list;
+
+		if (err || !is_due || kit_backlog(r->sock, &p->addr))
+			continue;
+		p->has_saved_list = list.count > 0;
+		err = rsm_unicast(r, p, &b);
+	}
+	free(b.data);
+	return err;
 }
 
 /* ---- requests ---- */

@@ -6,8 +6,8 @@
  * records the outcome, so the state machine runs first, and disk/log.c then stores the entry.
  */
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "service/apply.h"

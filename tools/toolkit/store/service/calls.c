@@ -17,12 +17,11 @@
 #include "client/origin.h"
 #include "client/protocol.h"
 #include "consensus/failover.h"
-#include "consensus/roster.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
 #include "disk/log.h"
-#include "disk/volume.h"
+#include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/constants.h"
@@ -37,6 +36,7 @@
 #include "service/machine.h"
 #include "service/origin.h"
 #include "service/readers.h"
+#include "service/space.h"
 #include "service/version.h"
 
 /* A batch ends early when its replies have this many bytes. */
@@ -509,7 +509,7 @@ static int write_call(struct rsm *r, const struct request *rq)
 	};
 	int err;
 
-	err = volume_make_room(r, &entry);
+	err = space_make_room(r, &entry);
 	if (err)
 		return err;
 	err = log_begin(r);

@@ -5,9 +5,9 @@
  */
 #include <inttypes.h>
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
 #include "disk/scrub.h"
+#include "disk/stamp.h"
 #include "disk/volume.h"
 #include "port/port.h"
 #include "replica/replica.h"

@@ -14,9 +14,9 @@
 #include <sys/param.h>
 #include "client/origin.h"
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "db/db.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "port/wire.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

@@ -9,9 +9,9 @@
  */
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "db/db.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/volume.h"
 #include "port/wire.h"
 #include "replica/constants.h"
@@ -20,13 +20,13 @@
 #include "replica/rsm.h"
 #include "service/apply.h"
 #include "service/calls.h"
+#include "service/snapshot.h"
 #include "service/space.h"
+#include "state/quorum.h"
 
 /* One compaction deletes about so many bytes of the log, at most. */
 #define LOG_STEP_BYTES (16 << 20)
 
-/* What a log entry takes besides its command and its result, roughly. */
-#define ENTRY_OVERHEAD 128
 /* The log may take this fraction of the quota, within these bounds. */
 #define LOG_DIVISOR 4
 #define LOG_LIMIT_MIN (256 << 10)
@@ -41,6 +41,8 @@
 #define SMALL_CALL_MAX 256
 /* A store counts as full for so many ticks after a write, while that would not fit. */
 #define REFUSED_TICKS 120
+/* The log and the state each have a call, both in the WAL and then in the database. */
+#define COPIES_OF_A_CALL 4
 
 struct rsm_usage space_usage(const struct rsm *r)
 {
@@ -49,13 +51,6 @@ struct rsm_usage space_usage(const struct rsm *r)
 	if (r->ops->usage)
 		r->ops->usage(r->arg, &usage);
 	return usage;
-}
-
-uint64_t space_log_size(const struct rsm *r)
-{
-	uint64_t entries = r->disk.index + 1 - r->first;
-
-	return r->log_bytes + entries * ENTRY_OVERHEAD;
 }
 
 /* Return the greatest size of the state, with its history. */
@@ -125,7 +120,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 	/* Small calls keep leases alive, and a retry expires if it waits for long. */
 	if (rq->data.len > SMALL_CALL_MAX && !(rq->flags & STORE_RETRY))
 		limit -= limit / 4;
-	if (space_log_size(r) + r->sequencer.write_bytes <= limit)
+	if (log_size(r) + r->sequencer.write_bytes <= limit)
 		return false;
 
 	hasten_compaction(r);
@@ -136,7 +131,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 bool space_admits_result(struct rsm *r)
 {
 	/* The sequencer could not foresee the results of the calls in its queue. */
-	if (space_log_size(r) > log_limit(r))
+	if (log_size(r) > log_limit(r))
 		return reject_as_busy(r);
 	return true;
 }
@@ -285,7 +280,7 @@ static int skip_bytes(struct rsm *r, uint64_t bytes, uint64_t limit,
 int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		    uint64_t *first)
 {
-	uint64_t size = space_log_size(r);
+	uint64_t size = log_size(r);
 	uint64_t target = log_limit(r) / 2;
 	uint64_t useful = MAX(r->volume.state_bytes, LOG_KEEP_BYTES);
 
@@ -305,6 +300,52 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 	/* Delete an eighth more than is needed, so that compactions are rare. */
 	return skip_bytes(r, MIN(size - target + target / 8, LOG_STEP_BYTES),
 			  limit, first);
+}
+
+/* Return how much space the open transaction may need once it has @entry too. */
+static uint64_t space_for_entry(const struct rsm *r, const struct entry *entry)
+{
+	uint64_t bytes = COPIES_OF_A_CALL * (r->batch_bytes + entry->data.len);
+	bool may_take_snapshot = entry->kind == ENTRY_COMPACT ||
+				 entry->kind == ENTRY_SUBMITTED;
+
+	if (may_take_snapshot && r->ops->compact)
+		bytes += 2 * MAX(space_usage(r).live, r->volume.state_bytes);
+	return bytes;
+}
+
+int space_make_room(struct rsm *r, const struct entry *entry)
+{
+	uint64_t margin = r->volume.wal_limit;
+	uint64_t needed;
+	bool done;
+	int err;
+
+	if (!snapshot_in_progress(r))
+		return 0;
+
+	/* The margin of the first entry of a batch covers the small ones that follow. */
+	needed = space_for_entry(r, entry);
+	if (r->batch_bytes && needed < margin)
+		return 0;
+
+	/* The checkpoint may add the whole write-ahead log to the database. */
+	if (db_wal_size(&r->db) <= r->volume.wal_limit ||
+	    db_file_system(r->dir).free >=
+		    needed + margin + db_wal_size(&r->db))
+		return 0;
+
+	db_warn("store %s restarts a snapshot transfer, because the writes "
+		"during it have filled the sequencer's disk: free some space "
+		"in %s, or pause the writes",
+		r->store, r->dir);
+
+	/* A failed commit would end the transfers too, and the store would lack two replicas. */
+	snapshot_stop(r);
+	err = calls_flush(r);
+	if (err)
+		return err;
+	return db_checkpoint(&r->db, &done);
 }
 
 /* ---- telling the operator ---- */

@@ -7,6 +7,7 @@
 #include "replica/constants.h"
 #include "replica/rsm.h"
 
+struct entry;
 struct request;
 struct rsm;
 
@@ -37,9 +38,6 @@ struct space {
 
 /* Return the state machine's account of its size. */
 struct rsm_usage space_usage(const struct rsm *r);
-
-/* Return the size of the log in bytes. */
-uint64_t space_log_size(const struct rsm *r);
 
 /* Return whether writes that grow the store fail. */
 bool space_is_full(const struct rsm *r);
@@ -74,6 +72,12 @@ void space_settle(struct rsm *r);
  */
 int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		    uint64_t *first);
+
+/*
+ * Call this before @entry is logged. The write-ahead log cannot be emptied while this replica
+ * sends its state. If @entry might not fit for that reason, end the transfers, and commit.
+ */
+int space_make_room(struct rsm *r, const struct entry *entry);
 
 /* Write why the store is full and the remedy, or "", to @text. */
 void space_explain(const struct rsm *r, char text[REASON_MAX]);

@@ -10,10 +10,9 @@
  */
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/roster.h"
-#include "consensus/snapshot.h"
 #include "disk/compat.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/sums.h"
 #include "disk/volume.h"
 #include "port/wire.h"
@@ -22,7 +21,9 @@
 #include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/machine.h"
+#include "service/snapshot.h"
 #include "service/version.h"
+#include "state/quorum.h"
 
 struct store_version version_offered(const struct rsm *r)
 {
@@ -208,6 +209,17 @@ static bool all_replicas_serve(const struct rsm *r)
 	return true;
 }
 
+/* A migration may write the whole state again. */
+static bool copy_fits_everywhere(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (!volume_copy_fits(r, p->capacity))
+			return false;
+	return true;
+}
+
 int version_propose(struct rsm *r)
 {
 	struct store_version target = version_common(r);
@@ -217,8 +229,7 @@ int version_propose(struct rsm *r)
 		return 0;
 	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
 		return 0;
-	/* A migration may write the whole state again. */
-	if (!volume_copy_fits_everywhere(r))
+	if (!copy_fits_everywhere(r))
 		return 0;
 
 	r->upgrading = true;

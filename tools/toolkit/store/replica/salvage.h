@@ -3,14 +3,17 @@
  * Salvaging a store from the directories of its stopped replicas, the sources (R19 in
  * toolkit.rst). Functions report errors as those of db.h do.
  */
-#ifndef STORE_DISK_SALVAGE_H
-#define STORE_DISK_SALVAGE_H
+#ifndef STORE_REPLICA_SALVAGE_H
+#define STORE_REPLICA_SALVAGE_H
 
-#include "consensus/roster.h"
+#include "db/db.h"
 #include "db/salvage.h"
+#include "disk/roster.h"
 #include "disk/sums.h"
 #include "replica/constants.h"
-#include "replica/replica.h"
+#include "replica/rsm.h"
+
+struct gsock_loop;
 
 /* Three for each member: its directory, and damaged files that it has moved aside. */
 #define SOURCES_MAX (3 * PEERS_MAX)
@@ -104,4 +107,4 @@ int salvage_open_work(const struct salvage *s, const char *scratch,
 int salvage_program_log(const struct salvage *s, const char *scratch,
 			struct db *work, struct source **snapshot);
 
-#endif /* STORE_DISK_SALVAGE_H */
+#endif /* STORE_REPLICA_SALVAGE_H */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* A damaged replica, and its repair. */
-#ifndef STORE_DISK_DAMAGE_H
-#define STORE_DISK_DAMAGE_H
+#ifndef STORE_CONSENSUS_DAMAGE_H
+#define STORE_CONSENSUS_DAMAGE_H
 
+#include "disk/stamp.h"
 #include "port/wire.h"
 #include "replica/constants.h"
 
@@ -11,24 +12,6 @@ struct rsm;
 
 /* The size of a text that describes damage. */
 #define CAUSE_MAX 512
-
-/**
- * struct damage_record - the history of a replica's directory, which outlasts a repair
- * @count: how often it was found damaged
- * @time: when it last was, in seconds since 1970
- */
-struct damage_record {
-	uint64_t count;
-	uint64_t time;
-};
-
-enum damage_kind {
-	DAMAGE_NONE,
-	DAMAGE_CORRUPT, /* the files are not what was written */
-	DAMAGE_OUTVOTED, /* they are, but a majority has another state */
-	DAMAGE_FAILING, /* a write or a sync has failed */
-	DAMAGE_FULL, /* the files are intact, but a write has found no space */
-};
 
 /**
  * struct damage - this replica's own damage
@@ -62,10 +45,6 @@ struct damage {
 	bool emptied;
 };
 
-/* Encode this replica's history of damage, and decode that of another. */
-void damage_record_put(struct wbuf *b, const struct rsm *r);
-struct damage_record damage_record_get(struct rbuf *b);
-
 /* Return whether @err, which has just been described, makes the replica damaged. */
 bool damage_explains(const struct rsm *r, int err);
 
@@ -77,9 +56,6 @@ int damage_report(struct rsm *r);
 
 /* As a damaged replica, report the damage, and try a repair when one is due. */
 int damage_tick(struct rsm *r);
-
-/* Delete the damaged files that were moved aside, since the store needs their space. */
-void damage_free_space(struct rsm *r);
 
 /* Note an ACK from a store that has a durable entry, and so can refill this damaged replica. */
 void damage_hear_ack(struct rsm *r);
@@ -106,4 +82,4 @@ int damage_supervise(struct rsm *r);
 /* Return whether a voter has another state, and no majority is known to have this one. */
 bool damage_disputed(const struct rsm *r);
 
-#endif /* STORE_DISK_DAMAGE_H */
+#endif /* STORE_CONSENSUS_DAMAGE_H */

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The sending side of Raft's InstallSnapshot. */
-#ifndef STORE_CONSENSUS_SNAPSHOT_H
-#define STORE_CONSENSUS_SNAPSHOT_H
+#ifndef STORE_SERVICE_SNAPSHOT_H
+#define STORE_SERVICE_SNAPSHOT_H
 
-#include "port/wire.h"
+#include <stdbool.h>
 
 struct peer;
+struct rbuf;
 struct rsm;
 struct snapshot;
+struct wbuf;
 
 /* Commit, take a snapshot for the follower @p, and append its @summary. */
 int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary);
@@ -27,4 +29,4 @@ void snapshot_stop(struct rsm *r);
 /* Return whether this replica holds a snapshot open for a follower. */
 bool snapshot_in_progress(const struct rsm *r);
 
-#endif /* STORE_CONSENSUS_SNAPSHOT_H */
+#endif /* STORE_SERVICE_SNAPSHOT_H */

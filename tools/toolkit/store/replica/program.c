@@ -10,14 +10,14 @@
  */
 #include <sys/param.h>
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
-#include "disk/salvage.h"
+#include "disk/stamp.h"
 #include "port/port.h"
 #include "port/sized.h"
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "replica/salvage.h"
 #include "service/machine.h"
 
 /* Bytes in a row of the snapshot, at most. */

@@ -23,11 +23,11 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/roster.h"
+#include "consensus/damage.h"
 #include "consensus/term.h"
 #include "db/db.h"
-#include "disk/damage.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
 #include "disk/stamp.h"
@@ -39,6 +39,7 @@
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/machine.h"
+#include "state/quorum.h"
 
 #define US_PER_S 1000000
 
@@ -53,21 +54,6 @@
 #define RETRY_TICKS_MAX 32
 /* The wait of a replica that has found its disk full again since it last served. */
 #define FULL_AGAIN_TICKS 5
-
-void damage_record_put(struct wbuf *b, const struct rsm *r)
-{
-	put_num(b, r->stamp.record.count, 8);
-	put_num(b, r->stamp.record.time, 8);
-}
-
-struct damage_record damage_record_get(struct rbuf *b)
-{
-	struct damage_record record;
-
-	record.count = get_num(b, 8);
-	record.time = get_num(b, 8);
-	return record;
-}
 
 /* ---- becoming damaged ---- */
 
@@ -135,7 +121,7 @@ static void wait_for_room(struct rsm *r)
 
 	volume_release_reserve(r);
 	machine_close(r);
-	damage_free_space(r);
+	saved_free_space(r);
 	r->phase = DAMAGED;
 }
 
@@ -298,17 +284,6 @@ int damage_tick(struct rsm *r)
 	if (r->suspended || !r->npeers)
 		return 0;
 	return damage_report(r);
-}
-
-void damage_free_space(struct rsm *r)
-{
-	char name[DB_NAME_MAX + 1];
-
-	if (!db_find_subdir(r->dir, DAMAGED_PREFIX, 0, name))
-		return;
-	if (!db_remove_subdir(r->loop, r->dir, name))
-		db_warn("%s/%s was deleted, because the disk is short of space",
-			r->dir, name);
 }
 
 /*

@@ -12,7 +12,6 @@
  */
 #include <sys/param.h>
 #include "consensus/feed.h"
-#include "consensus/snapshot.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/sums.h"
@@ -21,6 +20,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/calls.h"
+#include "service/snapshot.h"
 
 /* The greatest size of a chunk. */
 #define CHUNK (64 << 10)

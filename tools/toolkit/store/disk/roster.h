@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The list of a store's voters, and majorities of it. These functions describe no errors. */
-#ifndef STORE_CONSENSUS_ROSTER_H
-#define STORE_CONSENSUS_ROSTER_H
+/* The list of a store's voters. These functions describe no errors. */
+#ifndef STORE_DISK_ROSTER_H
+#define STORE_DISK_ROSTER_H
 
 #include <gsock/replica.h>
 #include "client/origin.h"
-#include "port/wire.h"
 #include "replica/constants.h"
 
-struct peer;
-struct rsm;
+struct rbuf;
+struct wbuf;
 
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
 
@@ -54,33 +53,4 @@ bool roster_lists(const struct roster *roster, const char *name,
 int roster_voters(const struct roster *roster);
 int roster_quorum(const struct roster *roster);
 
-/* Return the oldest member of the view that has @name, or NULL. */
-const struct peer *roster_peer(const struct rsm *r, const char *name);
-
-/* Return the member that is known to have the disk at @position, or NULL. */
-const struct peer *roster_voter(const struct rsm *r,
-				const struct roster *roster, int position);
-
-/*
- * Return whether a majority of the listed disks may be in the view. A member counts
- * until it has named another disk, so this must not decide a vote.
- */
-bool roster_quorum_present(const struct rsm *r, const struct roster *roster);
-
-/* Return whether a majority of the listed disks is serving. */
-bool roster_quorum_live(const struct rsm *r, const struct roster *roster);
-
-/* Likewise, and it has acknowledged the entry at @index. */
-bool roster_quorum_acked(const struct rsm *r, const struct roster *roster,
-			 uint64_t index);
-
-/* Return whether the current roster may change: it is durable, and a majority serves. */
-bool roster_settled(const struct rsm *r);
-
-/*
- * If a replica of the current roster serves with a disk that is not listed, set @next
- * to the roster after the next step of its replacement, and return true.
- */
-bool roster_next_replacement(const struct rsm *r, struct roster *next);
-
-#endif /* STORE_CONSENSUS_ROSTER_H */
+#endif /* STORE_DISK_ROSTER_H */

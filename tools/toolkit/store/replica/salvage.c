@@ -3,18 +3,17 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/roster.h"
 #include "db/db.h"
 #include "disk/compat.h"
-#include "disk/damage.h"
 #include "disk/log.h"
-#include "disk/salvage.h"
+#include "disk/roster.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "replica/salvage.h"
 
 bool salvage_newer(const struct salvage_state *a, const struct salvage_state *b)
 {
