@@ -7,6 +7,7 @@
 #include "backup/recovery.h"
 #include "client/call.h"
 #include "client/client.h"
+#include "consensus/propose.h"
 #include "disk/roster.h"
 #include "kv/state.h"
 #include "kv_ops.h"

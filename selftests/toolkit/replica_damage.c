@@ -2,6 +2,7 @@
 /* Damage to a minority of the replicas: R13 to R18. The checkers of replica.c apply. */
 #include <stdio.h>
 #include "consensus/feed.h"
+#include "consensus/propose.h"
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "disk/saved.h"

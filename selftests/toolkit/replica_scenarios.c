@@ -6,6 +6,7 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "state/quorum.h"
+#include "state/view.h"
 #include "replica.h"
 #include "replica/constants.h"
 #include "replica/peer.h"

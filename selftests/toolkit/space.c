@@ -3,7 +3,6 @@
 #include "disk/roster.h"
 #include "state/quorum.h"
 #include "depot.h"
-#include "consensus/damage.h"
 #include "replica/constants.h"
 
 #define H(i) (&depot->host[i])
@@ -404,7 +403,7 @@ SIM_SCENARIO(space, one_disk_is_full)
 		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
 	keep_filling(1, 8000);
 	SIM_CHECK(is_full(0) && roster_peer(H(1)->rsm, "n0")->full);
-	SIM_CHECK(!damage_is_reported(H(1)->rsm));
+	SIM_CHECK(!rsm_hears_of_damage(H(1)->rsm));
 
 	/* The reserve has paid for the last checkpoint. */
 	SIM_CHECK(!sim_file_size(sim_node(0), DEPOT_DB "-wal"));

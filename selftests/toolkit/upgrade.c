@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Replicas and clients of different versions: rules U1 to U5 of toolkit.rst. */
 #include "consensus/follow.h"
+#include "consensus/propose.h"
 #include "depot.h"
 #include "disk/log.h"
 #include "replica/constants.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
- * commit index, the replacement of disks, the compaction of the log, and the eviction of
- * a replica that hangs. Calls do not wait for any of this.
+ * commit index, the replacement of disks, upgrades, the compaction of the log, and the
+ * eviction of a replica that hangs. Calls do not wait for any of this.
  *
  * An ACK goes from each replica to each other one, with the last index that its sender
  * has committed, and is also its heartbeat, once in each tick. A poll waits for a
@@ -13,6 +13,7 @@
 #include "consensus/ack.h"
 #include "consensus/damage.h"
 #include "consensus/feed.h"
+#include "consensus/propose.h"
 #include "consensus/term.h"
 #include "disk/log.h"
 #include "disk/roster.h"
@@ -29,6 +30,7 @@
 #include "service/space.h"
 #include "service/version.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 /* The delay of an ACK to a replica without polls. */
 #define ACK_DELAY_MS 50
@@ -133,7 +135,7 @@ static int send_ack_to_all(struct rsm *r)
 	self->disk_id = r->disk.disk_id;
 	self->scrubbed = r->scrub.demand == SCRUB_PASSED;
 	self->record = r->stamp.record;
-	self->newest = version_offered(r);
+	self->newest = rsm_offered_version(r);
 	self->capacity = r->volume.capacity;
 
 	r->acked = r->disk.index;
@@ -379,6 +381,53 @@ static int propose_replacement(struct rsm *r)
 	return rsm_propose_roster(r, &next);
 }
 
+/* Return whether each replica of the roster runs, and each member serves. */
+static bool all_replicas_serve(const struct rsm *r)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int i;
+
+	/* An absent replica may return with the former build (U2). */
+	for (i = 0; i < roster->size; i++)
+		if (!roster_peer(r, roster->name[i]))
+			return false;
+
+	/* A build that cannot even serve may have to be rolled back. */
+	for_each_peer(p, r)
+		if (!peer_live(p))
+			return false;
+	return true;
+}
+
+/* A migration may write the whole state again. */
+static bool copy_fits_everywhere(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (!volume_copy_fits(r, p->capacity))
+			return false;
+	return true;
+}
+
+/* Propose a higher version, once all replicas have announced that they support it. */
+static int propose_version(struct rsm *r)
+{
+	struct store_version target = version_common(r);
+	uint32_t number = htobe32(store_version_number(target));
+
+	if (store_version_within(target, r->disk.version) || r->upgrading)
+		return 0;
+	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
+		return 0;
+	if (!copy_fits_everywhere(r))
+		return 0;
+
+	r->upgrading = true;
+	return rsm_propose(r, ENTRY_VERSION, &number, sizeof(number));
+}
+
 /* Return the index at which the log should begin because of its number of entries. */
 static uint64_t first_to_retain(const struct rsm *r)
 {
@@ -479,7 +528,7 @@ int ack_settle(struct rsm *r)
 	if (err)
 		return err;
 	space_settle(r);
-	err = version_propose(r);
+	err = propose_version(r);
 	if (err)
 		return err;
 	return propose_compaction(r);

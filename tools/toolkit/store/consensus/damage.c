@@ -24,6 +24,7 @@
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/damage.h"
+#include "consensus/propose.h"
 #include "consensus/term.h"
 #include "db/db.h"
 #include "disk/log.h"
@@ -40,6 +41,7 @@
 #include "replica/rsm.h"
 #include "service/machine.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 #define US_PER_S 1000000
 
@@ -432,20 +434,10 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 
 /* ---- the other replicas ---- */
 
-bool damage_is_reported(const struct rsm *r)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r)
-		if (p->damaged && !p->full)
-			return true;
-	return false;
-}
-
 void damage_view(struct rsm *r)
 {
 	if (r->phase != DAMAGED)
-		scrub_demand(r, damage_is_reported(r));
+		scrub_demand(r, rsm_hears_of_damage(r));
 }
 
 /* A scrub that has ended before new damage was reported proves too little. */
@@ -563,7 +555,7 @@ int damage_supervise(struct rsm *r)
 	struct peer *p;
 	int position, err;
 
-	if (!damage_is_reported(r) || r->replacing || !rsm_sequencer(r))
+	if (!rsm_hears_of_damage(r) || r->replacing || !rsm_sequencer(r))
 		return 0;
 	/* Until its removal is durable, a disk may be needed for a majority. */
 	if (!roster_settled(r))
@@ -585,23 +577,4 @@ int damage_supervise(struct rsm *r)
 			return err;
 	}
 	return 0;
-}
-
-/* ---- replicas that differ ---- */
-
-bool damage_disputed(const struct rsm *r)
-{
-	const struct roster *roster = &r->disk.roster;
-	const struct peer *p;
-	int i;
-
-	if (r->phase != SERVING || roster_quorum_live(r, roster))
-		return false;
-
-	for (i = 0; i < roster->size; i++) {
-		p = roster_voter(r, roster, i);
-		if (p && p->differs)
-			return true;
-	}
-	return false;
 }

@@ -66,9 +66,6 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
 /* Write what the operator can do if no replica that runs has an intact disk. */
 void damage_explain_salvage(char *text, size_t size);
 
-/* Return whether a member of the view has reported damage, other than a full disk. */
-bool damage_is_reported(const struct rsm *r);
-
 /* React to a new view, from which a damaged member may have left. */
 void damage_view(struct rsm *r);
 
@@ -78,8 +75,5 @@ int damage_take_release(struct rsm *r, struct rbuf msg);
 
 /* As the sequencer, take the next step in the removal of a damaged disk. */
 int damage_supervise(struct rsm *r);
-
-/* Return whether a voter has another state, and no majority is known to have this one. */
-bool damage_disputed(const struct rsm *r);
 
 #endif /* STORE_CONSENSUS_DAMAGE_H */

@@ -24,6 +24,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 /* How long a majority waits for the other replicas. */
 #define ABSENT_MS 1000
@@ -242,7 +243,7 @@ static bool waits_for_voters(struct rsm *r, const struct disk *best)
 {
 	/* Even a sole voter must give the others the time to name a store that runs (R6). */
 	if (all_voters_said_hello(r, &best->roster))
-		return term_is_joining(r);
+		return rsm_is_joining(r);
 	if (must_hear_all(r))
 		return true;
 	if (r->absence_expired || another_has_stopped_waiting(r))

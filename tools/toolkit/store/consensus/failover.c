@@ -17,7 +17,6 @@
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "consensus/failover.h"
-#include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
 #include "disk/roster.h"
@@ -27,6 +26,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/lag.h"
+#include "state/view.h"
 
 /* The interval of probes until a tick after the last call. Otherwise it is a tick. */
 #define PROBE_MS 100
@@ -66,46 +66,12 @@
 
 /* ---- response times ---- */
 
-void failover_note_commit(struct rsm *r, uint64_t ms)
-{
-	struct failover *f = &r->failover;
-
-	/* A single long commit is usually a checkpoint. */
-	f->commit_ms = MIN(ms, f->last_commit_ms);
-	f->last_commit_ms = ms;
-	f->committed_at = kit_now(r->loop);
-}
-
-/* Return how long a commit takes here, or 0 if there has been no recent one. */
-static uint64_t own_commit_ms(const struct rsm *r)
-{
-	const struct failover *f = &r->failover;
-
-	if (kit_now(r->loop) - f->committed_at > TICK_MS)
-		return 0;
-	return f->commit_ms;
-}
-
-/* Return for how long @p has owed an echo. */
-static uint64_t silence_ms(const struct rsm *r, const struct peer *p)
-{
-	return p->timing.probing ? kit_now(r->loop) - p->timing.probed_at : 0;
-}
-
-uint64_t peer_response_ms(const struct rsm *r, const struct peer *p)
-{
-	if (p == rsm_self(r))
-		return own_commit_ms(r);
-	return MAX(p->timing.round_trip_ms, silence_ms(r, p)) +
-	       p->timing.commit_ms;
-}
-
 /* Return the part of that time which a load does not explain. */
 static uint64_t delay_ms(const struct rsm *r, const struct peer *p)
 {
 	const struct timing *t = &p->timing;
 
-	return MAX(t->round_trip_ms - t->work_ms, silence_ms(r, p)) +
+	return MAX(t->round_trip_ms - t->work_ms, peer_silence_ms(r, p)) +
 	       t->commit_ms;
 }
 
@@ -170,7 +136,7 @@ static bool responds_slowly(const struct rsm *r, const struct peer *suspect)
 	const struct peer *p;
 	int faster = 0;
 
-	if (ms <= SLOW_MS || ms <= SLOW_FACTOR * own_commit_ms(r))
+	if (ms <= SLOW_MS || ms <= SLOW_FACTOR * lag_commit_ms(r))
 		return false;
 
 	for_each_peer(p, r)
@@ -250,7 +216,7 @@ static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
 	uint64_t work_ms = peer_work_ms + work_ahead_ms(r, &t->probe_work_ms);
 	uint64_t wait_ms;
 
-	t->round_trip_ms = silence_ms(r, p);
+	t->round_trip_ms = peer_silence_ms(r, p);
 	t->work_ms = MIN(work_ms, t->round_trip_ms);
 	t->worst_ms[0] = MAX(t->worst_ms[0], t->round_trip_ms);
 	t->probing = false;
@@ -314,7 +280,7 @@ static uint64_t recent_transfer_ms(const struct rsm *r)
 void failover_note_late_feed(struct rsm *r, const struct peer *p, uint64_t term,
 			     size_t len)
 {
-	uint64_t ms = MIN(silence_ms(r, p), len / STORE_BYTES_PER_MS_MIN);
+	uint64_t ms = MIN(peer_silence_ms(r, p), len / STORE_BYTES_PER_MS_MIN);
 	uint64_t previous_ms = recent_transfer_ms(r);
 	struct failover *f = &r->failover;
 
@@ -349,7 +315,7 @@ static uint64_t suspected_term(const struct rsm *r)
 	if (!p->timing.slow_since)
 		return 0;
 	if (p->timing.score < SLOW_SCORE * r->failover.backoff &&
-	    silence_ms(r, p) < SILENCE_MS)
+	    peer_silence_ms(r, p) < SILENCE_MS)
 		return 0;
 	return r->stream.term;
 }
@@ -437,7 +403,7 @@ static int send_timing(struct rsm *r, const struct peer *p,
 	rsm_message(r, &b, type);
 	put_num(&b, r->disk.disk_id, 8);
 	put_num(&b, suspected_term(r), 8);
-	put_num(&b, MIN(own_commit_ms(r), UINT32_MAX), 4);
+	put_num(&b, MIN(lag_commit_ms(r), UINT32_MAX), 4);
 	put_num(&b, MIN(work_ms, UINT32_MAX), 4);
 	lag_put_report(&b, r, p);
 	err = rsm_unicast(r, p, &b);

@@ -59,9 +59,6 @@ struct timing {
  * @transfer_at: when they arrived
  * @transfer_term: their term
  * @transfer_recurs: the records of another recent term were late too
- * @commit_ms: the shorter of the last two commits
- * @last_commit_ms: the last one
- * @committed_at: when it ended
  * @idle_at: when the socket was last found empty
  * @idle_work_ms: db_processor_time_ms() then
  */
@@ -75,21 +72,12 @@ struct failover {
 	uint64_t transfer_at;
 	uint64_t transfer_term;
 	bool transfer_recurs;
-	uint64_t commit_ms;
-	uint64_t last_commit_ms;
-	uint64_t committed_at;
 	uint64_t idle_at;
 	uint64_t idle_work_ms;
 };
 
-/* Return how long @p needs to receive, commit and confirm a call. Silence counts. */
-uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
-
 /* Return a bit for the rank of each member that is slow, or that flaps. */
 unsigned int failover_slow_ranks(const struct rsm *r);
-
-/* A commit of log entries has taken @ms. */
-void failover_note_commit(struct rsm *r, uint64_t ms);
 
 /* The socket is empty, so the next message waits only behind the work from now on. */
 void failover_note_idle(struct rsm *r);

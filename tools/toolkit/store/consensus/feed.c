@@ -19,8 +19,6 @@
  */
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/damage.h"
-#include "consensus/failover.h"
 #include "consensus/feed.h"
 #include "consensus/sequencer.h"
 #include "db/db.h"
@@ -31,7 +29,10 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/lag.h"
 #include "service/snapshot.h"
+#include "state/quorum.h"
+#include "state/view.h"
 
 /* A message takes no further record beyond this size. */
 #define MESSAGE_BYTES (64 << 10)
@@ -144,7 +145,7 @@ static int send_snapshot(struct rsm *r, struct peer *p)
 	int err = 0;
 
 	/* A copy of a disputed state would give it a majority by chance (R16). */
-	if (damage_disputed(r))
+	if (rsm_is_disputed(r))
 		return 0;
 
 	while (!err && p->feed.state == FEED_SNAPSHOT &&

@@ -24,6 +24,7 @@
 #include "service/apply.h"
 #include "service/calls.h"
 #include "service/space.h"
+#include "state/view.h"
 
 int follow_start(struct rsm *r)
 {

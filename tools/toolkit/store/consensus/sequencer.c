@@ -17,6 +17,7 @@
 #include "consensus/failover.h"
 #include "consensus/feed.h"
 #include "consensus/follow.h"
+#include "consensus/propose.h"
 #include "consensus/sequencer.h"
 #include "disk/log.h"
 #include "disk/roster.h"
@@ -24,7 +25,6 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/readers.h"
 #include "service/space.h"
@@ -45,18 +45,6 @@ struct retry {
 	uint64_t client;
 	uint64_t attempt;
 };
-
-bool rsm_sequencer(const struct rsm *r)
-{
-	return rsm_serving(r) && r->sequencer.active;
-}
-
-const struct peer *rsm_sequencer_peer(const struct rsm *r)
-{
-	if (!rsm_term_is_open(r))
-		return NULL;
-	return rsm_find_peer(r, r->stream.sequencer);
-}
 
 /* ---- the queue ---- */
 

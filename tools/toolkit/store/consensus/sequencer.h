@@ -8,7 +8,6 @@
 #include "port/wire.h"
 #include "replica/constants.h"
 
-struct peer;
 struct request;
 struct retry;
 struct rsm;
@@ -102,9 +101,6 @@ struct sequencer {
 	uint64_t appended_at;
 	uint64_t burst_from;
 };
-
-/* Return the sequencer of the open term, which may be this replica, or NULL. */
-const struct peer *rsm_sequencer_peer(const struct rsm *r);
 
 /* Make this replica the sequencer of the open term, with an empty queue. */
 void sequencer_start(struct rsm *r);

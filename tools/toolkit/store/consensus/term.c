@@ -21,6 +21,7 @@
 #include "consensus/failover.h"
 #include "consensus/follow.h"
 #include "consensus/install.h"
+#include "consensus/locate.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "disk/log.h"
@@ -33,10 +34,10 @@
 #include "replica/replica.h"
 #include "service/apply.h"
 #include "service/calls.h"
-#include "service/locate.h"
 #include "service/space.h"
 #include "service/version.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 void term_wait_for_absent(struct rsm *r, uint64_t ms)
 {
@@ -153,21 +154,6 @@ int term_check_quorum(struct rsm *r)
 	 * and can be forced (R3).
 	 */
 	return term_close(r);
-}
-
-bool term_is_joining(const struct rsm *r)
-{
-	const struct peer *p;
-
-	if (r->phase != CLOSED)
-		return false;
-	if (!r->npeers)
-		return true;
-
-	for_each_peer(p, r)
-		if (r->just_joined && !p->hello && !p->damaged)
-			return true;
-	return false;
 }
 
 int term_take_view(struct rsm *r)
@@ -329,6 +315,17 @@ struct opening {
 	uint64_t quota;
 };
 
+/* After the first entry of a new store, log its @quota in the open transaction. */
+static int log_first_quota(struct rsm *r, uint64_t quota)
+{
+	uint64_t data = htobe64(quota);
+	const struct entry entry = { .term = r->disk.term,
+				     .kind = ENTRY_QUOTA,
+				     .data = rbuf_of(&data, sizeof(data)) };
+
+	return apply_entry(r, &entry);
+}
+
 /* Log @roster as the first entry of the term of @opening, and commit it. */
 static int log_opening(struct rsm *r, const struct opening *opening,
 		       const struct roster *roster)
@@ -358,7 +355,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	err = apply_entry(r, &entry);
 	if (err)
 		goto out;
-	err = opening->quota ? space_log_quota(r, opening->quota) : 0;
+	err = opening->quota ? log_first_quota(r, opening->quota) : 0;
 	if (err)
 		goto out;
 	err = log_commit(r);

@@ -3,14 +3,12 @@
 #ifndef STORE_CONSENSUS_TERM_H
 #define STORE_CONSENSUS_TERM_H
 
+#include "disk/log.h"
 #include "port/wire.h"
 
 struct peer;
 struct roster;
 struct rsm;
-
-/* A term is a counter, shifted by this many bits, plus a random number. */
-#define TERM_COUNTER_SHIFT 32
 
 /*
  * Return a term above @term. Its random half keeps two logs from sharing a term, even
@@ -31,9 +29,6 @@ int term_check_quorum(struct rsm *r);
 
 /* React to a new view. */
 int term_take_view(struct rsm *r);
-
-/* Return whether the replica has no view, or awaits the replies to its first hello. */
-bool term_is_joining(const struct rsm *r);
 
 /* Send this replica's VOTE to the member @to, or if that is NULL, to all. */
 int term_send_vote(struct rsm *r, const struct peer *to);

@@ -16,6 +16,9 @@ struct rsm_ops;
 /* What a log entry takes besides its command and its result, roughly. */
 #define ENTRY_OVERHEAD 128
 
+/* A term is a counter, shifted by this many bits, plus a random number. */
+#define TERM_COUNTER_SHIFT 32
+
 /**
  * struct disk - the summary of a database; an empty one has only @disk_id
  * @disk_id: the random id of this database, which is never 0; no snapshot changes it

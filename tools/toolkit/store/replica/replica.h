@@ -194,25 +194,6 @@ static inline bool rsm_term_is_open(const struct rsm *r)
 	return r->phase == CATCHING_UP || r->phase == SERVING;
 }
 
-/* Return the member of the view at @addr, or NULL. */
-struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr);
-
-/* Begin a message of @type for the other replicas. */
-void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type);
-
-/* Send @msg to @p, in order with all else that is sent to it. */
-int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg);
-
-/* Ask the sequencer to have an entry logged. It may never be. */
-int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
-		size_t len);
-
-/* Likewise for an ENTRY_ROSTER with @roster. */
-int rsm_propose_roster(struct rsm *r, const struct roster *roster);
-
-/* Propose an entry that has no effect but to take an index. */
-int rsm_propose_no_op(struct rsm *r);
-
 /* Return whether this replica's own disk is a voter. */
 static inline bool rsm_votes(const struct rsm *r)
 {

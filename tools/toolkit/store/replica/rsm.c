@@ -21,6 +21,8 @@
 #include "consensus/feed.h"
 #include "consensus/follow.h"
 #include "consensus/install.h"
+#include "consensus/locate.h"
+#include "consensus/propose.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "db/db.h"
@@ -33,18 +35,18 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
+#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/admin.h"
 #include "service/calls.h"
 #include "service/lag.h"
-#include "service/locate.h"
 #include "service/machine.h"
 #include "service/readers.h"
 #include "service/version.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 /* Entries that the log keeps, unless the settings say otherwise. */
 #define RETAIN_DEFAULT 100000
@@ -209,84 +211,7 @@ static void rsm_settle(struct rsm *r, int err)
 		report_changes(r);
 }
 
-/* No version may change these fields (U3). */
-void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
-{
-	put_num(b, type, 1);
-	put_num(b, r->disk.id, 8);
-	put_num(b, store_version_number(r->disk.version), 4);
-	put_num(b, store_version_number(version_offered(r)), 4);
-	put_num(b, r->volume.capacity, 8);
-}
-
-int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg)
-{
-	const struct kit_dest dest = { .to = &p->addr,
-				       .order = GROUP_ORDER_FIFO };
-	int err = -ENOMEM;
-
-	if (!msg->failed)
-		err = kit_send(r->sock, &dest, msg->data, msg->len);
-
-	/* No message may be missing, unless the next view lacks its destination. */
-	return err && err != -EHOSTUNREACH ? REJOIN : 0;
-}
-
-int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
-		size_t len)
-{
-	const struct peer *sequencer = rsm_sequencer_peer(r);
-	struct wbuf b = {};
-	int err = REJOIN;
-
-	if (!sequencer)
-		return 0;
-
-	if (!r->sequencer.active)
-		rsm_message(r, &b, STORE_PROPOSE);
-	put_num(&b, kind, 1);
-	put_num(&b, r->disk.term, 8);
-	put_num(&b, r->disk.roster_index, 8);
-	put_bytes(&b, data, len);
-
-	if (!r->sequencer.active)
-		err = rsm_unicast(r, sequencer, &b);
-	else if (!b.failed)
-		err = sequencer_take_proposal(r, rbuf_of(b.data, b.len));
-	free(b.data);
-	return err;
-}
-
-int rsm_propose_roster(struct rsm *r, const struct roster *roster)
-{
-	struct wbuf b = {};
-	int err = REJOIN;
-
-	roster_put(&b, roster);
-	if (!b.failed)
-		err = rsm_propose(r, ENTRY_ROSTER, b.data, b.len);
-	free(b.data);
-	return err;
-}
-
-int rsm_propose_no_op(struct rsm *r)
-{
-	uint64_t first = htobe64(r->first);
-
-	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
-}
-
 /* ---- the socket ---- */
-
-struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r)
-		if (kit_addr_equal(p->addr, addr))
-			return (struct peer *)p;
-	return NULL;
-}
 
 static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
 {
@@ -856,11 +781,6 @@ bool rsm_lacks_owner_role(const struct rsm *r)
 	if (!rsm_serving(r) || kit_identity(r->sock, rsm_self(r)->addr, &self))
 		return false;
 	return self.role < GROUP_ROLE_OWNER;
-}
-
-bool rsm_serving(const struct rsm *r)
-{
-	return r->phase == SERVING && !r->suspended;
 }
 
 uint64_t rsm_index(const struct rsm *r)

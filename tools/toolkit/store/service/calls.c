@@ -16,28 +16,27 @@
 #include "client/digest.h"
 #include "client/origin.h"
 #include "client/protocol.h"
-#include "consensus/failover.h"
+#include "consensus/locate.h"
 #include "consensus/sequencer.h"
-#include "consensus/term.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
+#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/admin.h"
 #include "service/apply.h"
 #include "service/calls.h"
 #include "service/lag.h"
-#include "service/locate.h"
 #include "service/machine.h"
 #include "service/origin.h"
 #include "service/readers.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/view.h"
 
 /* A batch ends early when its replies have this many bytes. */
 #define REPLIES_MAX (256 << 10)
@@ -209,7 +208,7 @@ int calls_commit(struct rsm *r)
 	int err = log_commit(r);
 
 	if (began_at)
-		failover_note_commit(r, kit_now(r->loop) - began_at);
+		lag_note_commit(r, kit_now(r->loop) - began_at);
 	return err;
 }
 
@@ -563,7 +562,7 @@ static int read_call(struct rsm *r, const struct request *rq)
 static bool can_execute(const struct rsm *r, const struct request *rq)
 {
 	/* The others may be about to name an open term that is far ahead of this disk. */
-	if (term_is_joining(r))
+	if (rsm_is_joining(r))
 		return false;
 
 	switch (rq->type) {

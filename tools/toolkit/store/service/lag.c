@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Naming the slow parts of a store for its status. Apart from that, only failover.c uses
- * the delay of this replica's timer.
+ * Measuring how fast the parts of a store respond, and naming the slow ones for its status.
  *
- * failover.c finds the slow replicas. To tell why one is slow, each replica observes its own
- * process, and adds a report to its probes and echoes. A report can be older than the
- * delay, so what it does not explain need not be caused by the link.
+ * consensus/failover.c decides which replicas are slow. To tell why one is, each replica
+ * observes its own process, and adds a report to its probes and echoes. A report can be older
+ * than the delay, so what it does not explain need not be caused by the link.
  *
  * A replica also probes those clients that must be reading their sockets: the ones that
  * poll, and the ones for which replies pile up. A probe queues behind the replies, so its
@@ -13,7 +12,6 @@
  */
 #include <sys/param.h>
 #include "client/protocol.h"
-#include "consensus/failover.h"
 #include "db/db.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -39,6 +37,40 @@
 #define for_each_client(c, r)                                                 \
 	for (c = (r)->lag.clients; c < (r)->lag.clients + PROBED_CLIENTS_MAX; \
 	     c++)
+
+/* ---- response times ---- */
+
+void lag_note_commit(struct rsm *r, uint64_t ms)
+{
+	struct lag *lag = &r->lag;
+
+	/* A single long commit is usually a checkpoint. */
+	lag->commit_ms = MIN(ms, lag->last_commit_ms);
+	lag->last_commit_ms = ms;
+	lag->committed_at = kit_now(r->loop);
+}
+
+uint64_t lag_commit_ms(const struct rsm *r)
+{
+	const struct lag *lag = &r->lag;
+
+	if (kit_now(r->loop) - lag->committed_at > TICK_MS)
+		return 0;
+	return lag->commit_ms;
+}
+
+uint64_t peer_silence_ms(const struct rsm *r, const struct peer *p)
+{
+	return p->timing.probing ? kit_now(r->loop) - p->timing.probed_at : 0;
+}
+
+uint64_t peer_response_ms(const struct rsm *r, const struct peer *p)
+{
+	if (p == rsm_self(r))
+		return lag_commit_ms(r);
+	return MAX(p->timing.round_trip_ms, peer_silence_ms(r, p)) +
+	       p->timing.commit_ms;
+}
 
 /* ---- this replica's own process ---- */
 

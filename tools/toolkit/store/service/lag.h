@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Naming the slow replicas and clients for the status. */
+/* Measuring how fast replicas and clients respond, and naming the slow ones for the status. */
 #ifndef STORE_SERVICE_LAG_H
 #define STORE_SERVICE_LAG_H
 
 #include "port/port.h"
-#include "port/wire.h"
 
 struct peer;
+struct rbuf;
 struct rsm;
+struct wbuf;
 
 /* The clients that a replica measures at a time, and the slow ones that it reports. */
 #define PROBED_CLIENTS_MAX 64
@@ -64,6 +65,9 @@ struct probed_client {
  * @waited_ms: db_processor_wait_ms() at that tick
  * @starved_percent: as in the report
  * @late_ms: the longest delay of the probe timer in this tick, and in the one before
+ * @commit_ms: the shorter of the last two commits
+ * @last_commit_ms: the last one
+ * @committed_at: when it ended
  * @clients: the clients that are being measured
  */
 struct lag {
@@ -71,8 +75,23 @@ struct lag {
 	uint64_t waited_ms;
 	unsigned int starved_percent;
 	uint64_t late_ms[2];
+	uint64_t commit_ms;
+	uint64_t last_commit_ms;
+	uint64_t committed_at;
 	struct probed_client clients[PROBED_CLIENTS_MAX];
 };
+
+/* A commit of log entries has taken @ms. */
+void lag_note_commit(struct rsm *r, uint64_t ms);
+
+/* Return how long a commit takes here, or 0 if there has been no recent one. */
+uint64_t lag_commit_ms(const struct rsm *r);
+
+/* Return for how long @p has owed an echo. */
+uint64_t peer_silence_ms(const struct rsm *r, const struct peer *p);
+
+/* Return how long @p needs to receive, commit and confirm a call. Silence counts. */
+uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
 
 /* Measure the delays of this process, and forget the clients that need no watching. */
 void lag_tick(struct rsm *r);

@@ -14,6 +14,7 @@
 #include <sys/param.h>
 #include "client/origin.h"
 #include "client/protocol.h"
+#include "consensus/propose.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/roster.h"
@@ -21,6 +22,7 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/machine.h"
 #include "service/origin.h"
@@ -84,16 +86,6 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 }
 
 /* ---- the requests of clients ---- */
-
-uint64_t rsm_store(const struct rsm *r)
-{
-	return origin_of(r)->id;
-}
-
-bool rsm_on_hold(const struct rsm *r)
-{
-	return origin_of(r)->holder != 0;
-}
 
 bool origin_holds_back(const struct rsm *r, const struct request *rq,
 		       unsigned int type, uint64_t client)

@@ -21,6 +21,7 @@
 #include "replica/replica.h"
 #include "service/calls.h"
 #include "service/snapshot.h"
+#include "state/view.h"
 
 /* The greatest size of a chunk. */
 #define CHUNK (64 << 10)

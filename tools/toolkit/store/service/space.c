@@ -18,7 +18,6 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/apply.h"
 #include "service/calls.h"
 #include "service/snapshot.h"
 #include "service/space.h"
@@ -209,16 +208,6 @@ int rsm_divide_quota(struct rsm *r, unsigned int shares)
 	r->disk.quota = MAX(r->disk.quota / shares, DEFAULT_QUOTA_MIN);
 	r->space.quota_index = r->disk.index;
 	return log_save(r);
-}
-
-int space_log_quota(struct rsm *r, uint64_t quota)
-{
-	uint64_t data = htobe64(quota);
-	const struct entry entry = { .term = r->disk.term,
-				     .kind = ENTRY_QUOTA,
-				     .data = rbuf_of(&data, sizeof(data)) };
-
-	return apply_entry(r, &entry);
 }
 
 /* ---- making room ---- */

@@ -60,9 +60,6 @@ uint64_t space_capacity(const struct rsm *r);
 /* Return the quota for a new store, or 0 if no founder knows the size of its file system. */
 uint64_t space_default_quota(const struct rsm *r);
 
-/* After the first entry of a new store, log its @quota in the open transaction. */
-int space_log_quota(struct rsm *r, uint64_t quota);
-
 /* After ACKs, have the history compacted if it is in the way. */
 void space_settle(struct rsm *r);
 

@@ -5,32 +5,19 @@
  * The store has one version at each index of its log, and a replica behaves as that version
  * says, whatever else its build can do (disk/compat.c). So replicas of different builds write
  * the same rows, and give the same replies.
- *
- * The sequencer proposes a higher version when all replicas have announced that they support it.
  */
 #include <sys/param.h>
 #include "client/protocol.h"
 #include "disk/compat.h"
 #include "disk/log.h"
-#include "disk/roster.h"
 #include "disk/sums.h"
-#include "disk/volume.h"
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/machine.h"
 #include "service/snapshot.h"
 #include "service/version.h"
-#include "state/quorum.h"
-
-struct store_version version_offered(const struct rsm *r)
-{
-	if (r->flags & GSOCK_REPLICA_KEEP_VERSION)
-		return r->disk.version;
-	return compat_newest(r);
-}
 
 /* Return the highest version that neither @a nor @b is below. */
 static struct store_version lower_of(struct store_version a,
@@ -188,52 +175,6 @@ struct store_version version_common(const struct rsm *r)
 int version_found(struct rsm *r, struct store_version version)
 {
 	return raise_version(r, version);
-}
-
-/* Return whether each replica of the roster runs, and each member serves. */
-static bool all_replicas_serve(const struct rsm *r)
-{
-	const struct roster *roster = &r->disk.roster;
-	const struct peer *p;
-	int i;
-
-	/* An absent replica may return with the former build (U2). */
-	for (i = 0; i < roster->size; i++)
-		if (!roster_peer(r, roster->name[i]))
-			return false;
-
-	/* A build that cannot even serve may have to be rolled back. */
-	for_each_peer(p, r)
-		if (!peer_live(p))
-			return false;
-	return true;
-}
-
-/* A migration may write the whole state again. */
-static bool copy_fits_everywhere(const struct rsm *r)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r)
-		if (!volume_copy_fits(r, p->capacity))
-			return false;
-	return true;
-}
-
-int version_propose(struct rsm *r)
-{
-	struct store_version target = version_common(r);
-	uint32_t number = htobe32(store_version_number(target));
-
-	if (store_version_within(target, r->disk.version) || r->upgrading)
-		return 0;
-	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
-		return 0;
-	if (!copy_fits_everywhere(r))
-		return 0;
-
-	r->upgrading = true;
-	return rsm_propose(r, ENTRY_VERSION, &number, sizeof(number));
 }
 
 unsigned int rsm_version(const struct rsm *r)

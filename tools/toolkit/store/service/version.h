@@ -8,9 +8,6 @@
 
 struct rsm;
 
-/* Return the newest version to which this replica lets the store rise. */
-struct store_version version_offered(const struct rsm *r);
-
 /*
  * Another member has a disk of @store with @version. Fail if this replica cannot be a part
  * of that store. Otherwise set *@readable if it can decode that member's message.
@@ -33,8 +30,5 @@ struct store_version version_common(const struct rsm *r);
 
 /* In the open transaction, give a new store its first @version. */
 int version_found(struct rsm *r, struct store_version version);
-
-/* Propose a higher version, if the time has come. */
-int version_propose(struct rsm *r);
 
 #endif /* STORE_SERVICE_VERSION_H */

@@ -112,3 +112,30 @@ bool roster_next_replacement(const struct rsm *r, struct roster *next)
 	next->disk_id[replaced] = 0;
 	return true;
 }
+
+bool rsm_hears_of_damage(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->damaged && !p->full)
+			return true;
+	return false;
+}
+
+bool rsm_is_disputed(const struct rsm *r)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int i;
+
+	if (r->phase != SERVING || roster_quorum_live(r, roster))
+		return false;
+
+	for (i = 0; i < roster->size; i++) {
+		p = roster_voter(r, roster, i);
+		if (p && p->differs)
+			return true;
+	}
+	return false;
+}

@@ -39,4 +39,10 @@ bool roster_settled(const struct rsm *r);
  */
 bool roster_next_replacement(const struct rsm *r, struct roster *next);
 
+/* Return whether a member of the view has reported damage, other than a full disk. */
+bool rsm_hears_of_damage(const struct rsm *r);
+
+/* Return whether a voter has another state, and no majority is known to have this one. */
+bool rsm_is_disputed(const struct rsm *r);
+
 #endif /* STORE_STATE_QUORUM_H */

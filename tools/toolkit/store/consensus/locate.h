@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Telling clients which replica is the sequencer. */
-#ifndef STORE_SERVICE_LOCATE_H
-#define STORE_SERVICE_LOCATE_H
+#ifndef STORE_CONSENSUS_LOCATE_H
+#define STORE_CONSENSUS_LOCATE_H
 
-#include "port/port.h"
 #include "port/wire.h"
 
+struct kit_msg;
 struct rsm;
 
 /* Handle @msg, a STORE_LOCATE. @b is what follows its first byte. */
@@ -18,4 +18,4 @@ void locate_announce(struct rsm *r);
 /* Forget the clients that have asked before the previous tick. */
 void locate_tick(struct rsm *r);
 
-#endif /* STORE_SERVICE_LOCATE_H */
+#endif /* STORE_CONSENSUS_LOCATE_H */

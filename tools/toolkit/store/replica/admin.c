@@ -19,6 +19,7 @@
 #include "client/protocol.h"
 #include "consensus/damage.h"
 #include "consensus/election.h"
+#include "consensus/propose.h"
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "disk/log.h"
@@ -28,16 +29,17 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
+#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/admin.h"
 #include "service/calls.h"
 #include "service/lag.h"
 #include "service/origin.h"
 #include "service/space.h"
 #include "state/quorum.h"
+#include "state/view.h"
 
 /* The state of a replica, as the operator sees it. */
 enum replica_state {
@@ -297,7 +299,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		return;
 	}
 
-	if (!roster->size && damage_is_reported(r)) {
+	if (!roster->size && rsm_hears_of_damage(r)) {
 		damage_explain_salvage(reason, REASON_MAX);
 		return;
 	}
@@ -313,14 +315,14 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 	/* First describe the voters, then what follows for the store. */
 	ready = explain_voters(r, roster, reason);
 	lacks_disks = best && ready + count_joining_voters(r, roster) < quorum;
-	if (damage_disputed(r)) {
+	if (rsm_is_disputed(r)) {
 		append(reason,
 		       "no majority has the same state as %s: start all "
 		       "replicas. If they all differ, their program is not "
 		       "deterministic: fix it, and keep the state of one with "
 		       "'gsock store force %s REPLICA'",
 		       r->name, r->store);
-	} else if (lacks_disks && damage_is_reported(r)) {
+	} else if (lacks_disks && rsm_hears_of_damage(r)) {
 		append(reason, "%d of %d disks can vote, and %d must. ", ready,
 		       voters, quorum);
 		explain_damaged_majority(r, best, reason);
@@ -352,7 +354,7 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		append(reason, "the node has no quorum; see 'gsockctl status'");
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
-	else if (term_is_joining(r))
+	else if (rsm_is_joining(r))
 		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
@@ -677,7 +679,7 @@ static const char *force_refusal(const struct rsm *r)
 {
 	const struct peer *best = newest_peer(r);
 
-	if (damage_disputed(r))
+	if (rsm_is_disputed(r))
 		return NULL;
 	if (rsm_term_is_open(r) || election_possible(r))
 		return "the store has a majority, and needs no force";

@@ -8,13 +8,13 @@
  */
 #include "client/protocol.h"
 #include "consensus/failover.h"
+#include "consensus/locate.h"
 #include "port/port.h"
 #include "port/wire.h"
+#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/replica.h"
-#include "service/admin.h"
 #include "service/calls.h"
-#include "service/locate.h"
 
 /* The requests that are remembered. A client whose request is not asks again. */
 #define WAITERS_MAX GROUP_CLIENTS_MAX

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The status of a store, and the operator's requests. */
-#ifndef STORE_SERVICE_ADMIN_H
-#define STORE_SERVICE_ADMIN_H
+#ifndef STORE_REPLICA_ADMIN_H
+#define STORE_REPLICA_ADMIN_H
 
 #include "replica/constants.h"
 
@@ -17,4 +17,4 @@ int admin_announce_saved(struct rsm *r);
 /* Execute @rq, an operator's request, and queue its reply. */
 int admin_request(struct rsm *r, const struct request *rq);
 
-#endif /* STORE_SERVICE_ADMIN_H */
+#endif /* STORE_REPLICA_ADMIN_H */
