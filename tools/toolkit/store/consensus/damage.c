@@ -40,6 +40,7 @@
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/machine.h"
+#include "state/damage.h"
 #include "state/quorum.h"
 #include "state/view.h"
 
@@ -50,8 +51,6 @@
 /* A repair waits only after so many relapses, and then twice as long after each. */
 #define PROMPT_RELAPSES 3
 #define DELAY_SHIFT_MAX 10
-/* A replica that was outvoted so many times in a row is not filled again. */
-#define OUTVOTED_MAX 3
 /* The wait between two attempts to open a failing disk doubles up to this. */
 #define RETRY_TICKS_MAX 32
 /* The wait of a replica that has found its disk full again since it last served. */
@@ -160,22 +159,11 @@ void damage_enter(struct rsm *r, int err)
 
 /* ---- the damaged replica ---- */
 
-static bool has_given_up(const struct damage *d)
-{
-	return d->kind == DAMAGE_OUTVOTED && d->times_outvoted >= OUTVOTED_MAX;
-}
-
-/* Relapses after a mere reopening have loaded nobody, and do not delay the first refill. */
-static bool is_held_back(const struct damage *d)
-{
-	return d->delay_ticks && d->delayed_by_relapses && d->emptied;
-}
-
 static bool wants_refill(const struct damage *d)
 {
 	if (d->kind == DAMAGE_FAILING || d->kind == DAMAGE_FULL)
 		return false;
-	return !is_held_back(d) && !has_given_up(d);
+	return !damage_is_held_back(d) && !damage_has_given_up(d);
 }
 
 int damage_report(struct rsm *r)
@@ -365,71 +353,6 @@ void damage_hear_ack(struct rsm *r)
 {
 	r->damage.ticks = 0;
 	r->damage.store_serves = true;
-}
-
-static bool all_members_are_damaged(const struct rsm *r)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r)
-		if ((!p->damaged || p->full) && p != rsm_self(r))
-			return false;
-	return true;
-}
-
-void damage_explain_salvage(char *text, size_t size)
-{
-	snprintf(text, size,
-		 "No replica that runs has intact data: start all replicas. If "
-		 "they all run, stop them, and restore a backup, or the output "
-		 "of 'gsock store salvage DIR... OUTPUT' for all their "
-		 "directories; see DAMAGE in gsock-store(1)");
-}
-
-void damage_explain(const struct rsm *r, char reason[REASON_MAX])
-{
-	const struct damage *d = &r->damage;
-	int len;
-
-	if (d->kind == DAMAGE_FULL) {
-		snprintf(
-			reason, REASON_MAX,
-			"%s does not vote, because the disk is full: free some "
-			"space for %s/" DB_FILE ". It then returns by itself",
-			r->name, r->dir);
-		return;
-	}
-
-	len = snprintf(reason, REASON_MAX, "%s is damaged: %s. ", r->name,
-		       d->cause);
-	reason += len;
-	len = REASON_MAX - len;
-
-	if (has_given_up(d))
-		snprintf(reason, len,
-			 "Refilling it has not helped: check its memory, and "
-			 "that its program is deterministic and the same as "
-			 "that of the others. Then restart it");
-	else if (d->kind == DAMAGE_FAILING)
-		snprintf(reason, len,
-			 "It keeps trying: check the device with 'dmesg', or "
-			 "restart the replica with an empty directory on "
-			 "another one");
-	else if (d->store_serves && is_held_back(d))
-		snprintf(reason, len,
-			 "That has happened repeatedly, so its repair is "
-			 "delayed: replace the device");
-	else if (d->store_serves)
-		snprintf(reason, len,
-			 "It is refilled once a majority has verified its own "
-			 "disks, and no other disk is being replaced");
-	else if (all_members_are_damaged(r))
-		damage_explain_salvage(reason, len);
-	else
-		snprintf(reason, len,
-			 "It keeps its files, and waits for a majority of "
-			 "intact disks; see 'gsock store status %s'",
-			 r->store);
 }
 
 /* ---- the other replicas ---- */

@@ -11,10 +11,10 @@
 #include "consensus/locate.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/replica.h"
 #include "service/calls.h"
+#include "service/status.h"
 
 /* The requests that are remembered. A client whose request is not asks again. */
 #define WAITERS_MAX GROUP_CLIENTS_MAX
@@ -45,7 +45,7 @@ static void send_location(struct rsm *r, const struct waiter *q)
 	struct wbuf b = {};
 
 	if (!rsm_term_is_open(r))
-		admin_wait_reason(r, reason);
+		status_wait_reason(r, reason);
 
 	put_num(&b, STORE_LOCATION, 1);
 	put_num(&b, q->token, 8);

@@ -28,6 +28,7 @@
 #include "service/calls.h"
 #include "service/readers.h"
 #include "service/space.h"
+#include "service/status.h"
 
 /* Further calls are declined while so many bytes wait for a majority. */
 #define QUEUE_BYTES_MAX (32 << 20)
@@ -268,7 +269,7 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	/* An attempt for an earlier term may have been overtaken by its retry (R21). */
 	if (!s->active || rq->term != r->stream.term ||
 	    (is_write && is_overtaken(s, rq))) {
-		calls_decline(r, rq);
+		status_decline(r, rq);
 		return 0;
 	}
 	if (s->bytes > QUEUE_BYTES_MAX ||

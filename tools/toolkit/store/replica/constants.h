@@ -4,7 +4,6 @@
 #define STORE_REPLICA_CONSTANTS_H
 
 #include "client/protocol.h"
-#include "port/port.h"
 
 #define REPLICA_NAME_MAX GROUP_LABEL_MAX
 /* Replicas and spares in one group. */

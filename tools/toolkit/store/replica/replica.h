@@ -27,7 +27,6 @@
 #include <errno.h>
 #include <sys/queue.h>
 #include "client/protocol.h"
-#include "consensus/damage.h"
 #include "consensus/election.h"
 #include "consensus/failover.h"
 #include "consensus/follow.h"
@@ -48,6 +47,7 @@
 #include "service/lag.h"
 #include "service/readers.h"
 #include "service/space.h"
+#include "state/damage.h"
 
 struct gsock_loop;
 struct install;

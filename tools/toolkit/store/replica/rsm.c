@@ -35,7 +35,6 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/admin.h"
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
@@ -44,6 +43,7 @@
 #include "service/lag.h"
 #include "service/machine.h"
 #include "service/readers.h"
+#include "service/status.h"
 #include "service/version.h"
 #include "state/quorum.h"
 #include "state/view.h"
@@ -107,7 +107,7 @@ static void report_changes(struct rsm *r)
 	char reason[REASON_MAX];
 
 	r->dirty = false;
-	admin_wait_reason(r, reason);
+	status_wait_reason(r, reason);
 	if (role == r->role && !strcmp(reason, r->wait_reason))
 		return;
 
@@ -520,7 +520,7 @@ static void tick_timer(struct kit_timer *timer)
 	failover_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 
-	err = admin_announce_saved(r);
+	err = status_announce_saved(r);
 	if (err) {
 		rsm_check(r, err);
 		return;
@@ -717,7 +717,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	if (err)
 		goto free_replica;
 
-	admin_wait_reason(r, r->wait_reason);
+	status_wait_reason(r, r->wait_reason);
 	return 0;
 
 free_replica:

@@ -35,6 +35,7 @@
 #include "service/origin.h"
 #include "service/readers.h"
 #include "service/space.h"
+#include "service/status.h"
 #include "service/version.h"
 #include "state/view.h"
 
@@ -243,14 +244,6 @@ int calls_flush_if_full(struct rsm *r)
 	return 0;
 }
 
-void calls_decline(struct rsm *r, const struct request *rq)
-{
-	char reason[REASON_MAX];
-
-	admin_wait_reason(r, reason);
-	calls_explain(r, rq, STORE_WAIT, "%s", reason);
-}
-
 /* ---- polls ---- */
 
 static size_t poll_cost(const struct request *rq)
@@ -354,7 +347,7 @@ static void expire_polls(struct rsm *r, struct poll_list *list, bool all)
 			continue;
 		}
 
-		calls_decline(r, &poll->request);
+		status_decline(r, &poll->request);
 		drop_poll(r, poll);
 	}
 }
@@ -390,7 +383,7 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 		client_bytes += poll_cost(&poll->request);
 		if (count > 2 * KIT_POLLS_MAX ||
 		    client_bytes > POLL_CLIENT_BYTES_MAX) {
-			calls_decline(r, &poll->request);
+			status_decline(r, &poll->request);
 			drop_poll(r, poll);
 		}
 	}
@@ -617,7 +610,7 @@ static void hold_back(struct rsm *r, const struct request *rq)
 	if (rq->type == STORE_WRITE && !(rq->flags & STORE_OPERATOR))
 		calls_reply(r, rq, STORE_CHANGED, 0);
 	else
-		calls_decline(r, rq);
+		status_decline(r, rq);
 }
 
 int calls_check_origin(struct rsm *r, const struct request *rq)
@@ -797,7 +790,7 @@ static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
 	if (can_execute(r, rq))
 		return execute(r, rq);
 
-	calls_decline(r, rq);
+	status_decline(r, rq);
 	return calls_flush_if_full(r);
 }
 
@@ -827,7 +820,7 @@ static int reply_to_survey(struct rsm *r, struct request *rq)
 	if (can_execute(r, rq))
 		calls_reply(r, rq, STORE_OK, r->disk.index);
 	else
-		calls_decline(r, rq);
+		status_decline(r, rq);
 	return calls_flush_if_full(r);
 }
 

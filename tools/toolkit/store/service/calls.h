@@ -95,9 +95,6 @@ int calls_execute(struct rsm *r, uint32_t query, struct rbuf body);
  */
 int calls_check_origin(struct rsm *r, const struct request *rq);
 
-/* Reply that @rq was not executed, and what the replica waits for. */
-void calls_decline(struct rsm *r, const struct request *rq);
-
 /* Queue a reply with @r->result, or with a text. */
 void calls_reply(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index);

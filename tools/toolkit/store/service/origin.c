@@ -10,23 +10,18 @@
  * The origin (struct store_origin) is a part of the roster. So it changes by a log entry,
  * one change at a time, and reaches every disk together with the roster.
  */
-#include <stdio.h>
 #include <sys/param.h>
 #include "client/origin.h"
 #include "client/protocol.h"
-#include "consensus/propose.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/calls.h"
 #include "service/machine.h"
 #include "service/origin.h"
-#include "service/space.h"
 
 static const struct store_origin *origin_of(const struct rsm *r)
 {
@@ -35,8 +30,7 @@ static const struct store_origin *origin_of(const struct rsm *r)
 
 /* ---- the log ---- */
 
-/* Return whether the roster entry with the origin @next renumbers an existing store. */
-static bool renumbers(const struct rsm *r, const struct store_origin *next)
+bool origin_renumbers(const struct rsm *r, const struct store_origin *next)
 {
 	return origin_of(r)->id && next->id != origin_of(r)->id;
 }
@@ -52,7 +46,7 @@ uint64_t origin_next_index(const struct rsm *r, const struct entry *entry)
 
 	/* A program may use the index of a command as an identifier or a token (N1). */
 	roster_get(&data, &roster);
-	if (rbuf_done(&data) && renumbers(r, &roster.origin))
+	if (rbuf_done(&data) && origin_renumbers(r, &roster.origin))
 		return MAX(index, roster.origin.number);
 	return index;
 }
@@ -69,7 +63,7 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 			0; /* those replies are not the entry's result */
 	}
 
-	if (!created && !renumbers(r, next))
+	if (!created && !origin_renumbers(r, next))
 		return 0;
 
 	if (r->ops->renumber) {
@@ -103,22 +97,6 @@ bool origin_holds_back(const struct rsm *r, const struct request *rq,
 	return !(rq->flags & STORE_OPERATOR);
 }
 
-void origin_explain_hold(const struct rsm *r, char reason[REASON_MAX])
-{
-	if (*reason || !rsm_on_hold(r))
-		return;
-
-	if (origin_of(r)->holder == STORE_NO_HOLDER_YET)
-		snprintf(reason, REASON_MAX,
-			 "the store is on hold: run 'gsock backup restore', or "
-			 "to begin without data, 'gsock store renumber %s'",
-			 r->store);
-	else
-		snprintf(reason, REASON_MAX,
-			 "the store is being restored; if 'gsock backup "
-			 "restore' was interrupted, run it again");
-}
-
 int origin_includes(struct rsm *r, const struct store_position *seen,
 		    bool *includes)
 {
@@ -141,76 +119,4 @@ int origin_includes(struct rsm *r, const struct store_position *seen,
 
 	*includes = seen->store == rsm_store(r) && seen->index <= end;
 	return 0;
-}
-
-/* ---- the requests of the operator ---- */
-
-/* Return the highest number that this store is known to have reached. */
-static uint64_t highest_number(const struct rsm *r)
-{
-	uint64_t highest = MAX(r->disk.index, origin_of(r)->number);
-	const struct peer *p;
-
-	if (r->ops->highest)
-		highest = MAX(highest, r->ops->highest(r->arg));
-
-	/* Another disk may stem from an earlier recovery. */
-	for_each_peer(p, r)
-		if (p->hello)
-			highest = MAX(highest, p->disk.index);
-	return highest;
-}
-
-bool origin_refuses_number(struct rsm *r, const struct request *rq,
-			   uint64_t number)
-{
-	uint64_t highest = highest_number(r);
-
-	if (number > highest)
-		return false;
-
-	calls_explain(r, rq, STORE_REFUSED, STORE_NUMBER_TOO_LOW, "the store",
-		      highest, number);
-	return true;
-}
-
-void origin_get(struct rsm *r, const struct request *rq)
-{
-	store_put_origin(&r->result, origin_of(r));
-	put_num(&r->result, highest_number(r), 8);
-	put_num(&r->result, r->disk.quota, 8);
-	put_num(&r->result, space_capacity(r), 8);
-	calls_reply(r, rq, STORE_OK, 0);
-}
-
-int origin_set(struct rsm *r, const struct request *rq, struct rbuf args)
-{
-	struct roster roster = r->disk.roster;
-	struct store_origin expected;
-
-	store_get_origin(&args, &expected);
-	store_get_origin(&args, &roster.origin);
-	if (!rbuf_done(&args) || !roster.origin.id) {
-		calls_explain(r, rq, STORE_REFUSED, "the request is malformed");
-		return 0;
-	}
-
-	/* An earlier attempt has made the change, which is durable by now. */
-	if (store_origin_equal(origin_of(r), &roster.origin)) {
-		calls_reply(r, rq, STORE_OK, 0);
-		return 0;
-	}
-
-	if (!store_origin_equal(origin_of(r), &expected)) {
-		calls_explain(r, rq, STORE_REFUSED,
-			      "another command is recovering store %s",
-			      r->store);
-		return 0;
-	}
-	if (renumbers(r, &roster.origin) &&
-	    origin_refuses_number(r, rq, roster.origin.number))
-		return 0;
-
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	return rsm_propose_roster(r, &roster);
 }

@@ -3,13 +3,17 @@
 #ifndef STORE_SERVICE_ORIGIN_H
 #define STORE_SERVICE_ORIGIN_H
 
-#include "client/origin.h"
-#include "port/wire.h"
-#include "replica/constants.h"
+#include <stdbool.h>
+#include <stdint.h>
 
 struct entry;
 struct request;
 struct rsm;
+struct store_origin;
+struct store_position;
+
+/* Return whether a roster entry with the origin @next renumbers an existing store. */
+bool origin_renumbers(const struct rsm *r, const struct store_origin *next);
 
 /* Return the index that @entry gets. It jumps if the entry renumbers the store. */
 uint64_t origin_next_index(const struct rsm *r, const struct entry *entry);
@@ -21,19 +25,8 @@ int origin_apply(struct rsm *r, const struct store_origin *next);
 bool origin_holds_back(const struct rsm *r, const struct request *rq,
 		       unsigned int type, uint64_t client);
 
-/* If @reason is empty and the store is on hold, say so. */
-void origin_explain_hold(const struct rsm *r, char reason[REASON_MAX]);
-
 /* Find out whether this log includes what a client has @seen. */
 int origin_includes(struct rsm *r, const struct store_position *seen,
 		    bool *includes);
-
-/* If the store is known to have reached @number, refuse @rq and return true. */
-bool origin_refuses_number(struct rsm *r, const struct request *rq,
-			   uint64_t number);
-
-/* Execute STORE_GET_ORIGIN or STORE_SET_ORIGIN, while the roster is settled. */
-void origin_get(struct rsm *r, const struct request *rq);
-int origin_set(struct rsm *r, const struct request *rq, struct rbuf args);
 
 #endif /* STORE_SERVICE_ORIGIN_H */
