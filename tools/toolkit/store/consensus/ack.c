@@ -25,8 +25,8 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/calls.h"
 #include "service/machine.h"
+#include "service/polls.h"
 #include "service/space.h"
 #include "service/version.h"
 #include "state/quorum.h"
@@ -351,7 +351,7 @@ static int report_commit_index(struct rsm *r)
 	r->reported = r->disk.commit_index;
 	if (r->ops->durable)
 		r->ops->durable(r->arg, r->reported);
-	return calls_poll(r);
+	return polls_retry(r);
 }
 
 /* Write the commit index to the disk with the commit of this batch. */
@@ -560,7 +560,7 @@ int ack_tick(struct rsm *r)
 		return 0;
 
 	/* The result of a poll may also depend on the time. */
-	err = calls_poll(r);
+	err = polls_retry(r);
 	if (err)
 		return err;
 

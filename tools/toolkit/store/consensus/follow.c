@@ -22,6 +22,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/apply.h"
+#include "service/batch.h"
 #include "service/calls.h"
 #include "service/space.h"
 #include "state/view.h"
@@ -77,7 +78,7 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 	err = apply_entry(r, entry);
 	if (err)
 		return err;
-	return calls_flush_if_full(r);
+	return batch_flush_if_full(r);
 }
 
 /* Log the entry that a replica has proposed. */

@@ -18,7 +18,7 @@
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/replica.h"
-#include "service/calls.h"
+#include "service/batch.h"
 #include "service/machine.h"
 #include "service/version.h"
 
@@ -110,7 +110,7 @@ int install_start(struct rsm *r, struct rbuf summary)
 	err = install_stop(r, true);
 	if (err)
 		return err;
-	err = calls_flush(r);
+	err = batch_flush(r);
 	if (err)
 		return err;
 

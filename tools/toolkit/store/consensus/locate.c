@@ -13,7 +13,7 @@
 #include "port/wire.h"
 #include "replica/constants.h"
 #include "replica/replica.h"
-#include "service/calls.h"
+#include "service/request.h"
 #include "service/status.h"
 
 /* The requests that are remembered. A client whose request is not asks again. */

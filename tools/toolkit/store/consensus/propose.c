@@ -11,6 +11,7 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "replica/rsm.h"
 #include "state/view.h"
 
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
@@ -55,4 +56,13 @@ int rsm_propose_no_op(struct rsm *r)
 	uint64_t first = htobe64(r->first);
 
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+}
+
+int rsm_propose_command(struct rsm *r, const void *data, size_t len)
+{
+	if (len > GSOCK_CALL_MAX)
+		return -EMSGSIZE;
+	if (!rsm_serving(r) || rsm_propose(r, ENTRY_SUBMITTED, data, len))
+		return -EAGAIN;
+	return 0;
 }

@@ -18,4 +18,7 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster);
 /* Propose an entry that has no effect but to take an index. */
 int rsm_propose_no_op(struct rsm *r);
 
+/* Implement rsm_submit(). */
+int rsm_propose_command(struct rsm *r, const void *data, size_t len);
+
 #endif /* STORE_CONSENSUS_PROPOSE_H */

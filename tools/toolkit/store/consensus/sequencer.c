@@ -25,8 +25,10 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/batch.h"
 #include "service/calls.h"
 #include "service/readers.h"
+#include "service/request.h"
 #include "service/space.h"
 #include "service/status.h"
 
@@ -215,7 +217,7 @@ static void forget_retries(struct rsm *r)
 /* Have the client of @rq catch up by a ping, which must find an entry beyond the fence. */
 static int decline_behind_fence(struct rsm *r, const struct request *rq)
 {
-	calls_reply(r, rq, STORE_CHANGED, 0);
+	batch_reply(r, rq, STORE_CHANGED, 0);
 
 	if (r->disk.index >= r->sequencer.fence_index)
 		return 0;
@@ -231,7 +233,7 @@ static int screen_write(struct rsm *r, const struct request *rq,
 
 	/* The origin that is checked here must be the one under which the write runs. */
 	if (r->sequencer.origin_position > r->stream.position) {
-		calls_explain(r, rq, STORE_WAIT, "the store is recovering");
+		batch_explain(r, rq, STORE_WAIT, "the store is recovering");
 		return 1;
 	}
 
@@ -274,7 +276,7 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	}
 	if (s->bytes > QUEUE_BYTES_MAX ||
 	    (rq->reader && s->reader_bytes > READER_BYTES_MAX)) {
-		calls_explain(r, rq, STORE_WAIT,
+		batch_explain(r, rq, STORE_WAIT,
 			      "no majority keeps up with the calls");
 		return 0;
 	}
@@ -417,7 +419,7 @@ void sequencer_stop(struct rsm *r)
 					    .query = record->query };
 
 		if (rq.query)
-			calls_reply(r, &rq, STORE_INTERRUPTED, 0);
+			batch_reply(r, &rq, STORE_INTERRUPTED, 0);
 		unlink_record(s, record);
 		free(record);
 	}

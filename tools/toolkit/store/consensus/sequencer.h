@@ -22,9 +22,6 @@ enum record_kind {
 	RECORD_CHUNK, /* the next bytes of its rows; an empty chunk ends the snapshot */
 };
 
-/* The flags of a RECORD_CALL, which stand for the fields of struct request. */
-enum { CALL_FROM_READER = 1, CALL_OVERSIZED = 2, CALL_LOOKUP = 4 };
-
 /**
  * struct stream_record - a call or a proposal in the sequencer's queue
  * @link: in sequencer.queue

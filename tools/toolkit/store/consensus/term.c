@@ -33,7 +33,8 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "service/apply.h"
-#include "service/calls.h"
+#include "service/batch.h"
+#include "service/polls.h"
 #include "service/space.h"
 #include "service/version.h"
 #include "state/quorum.h"
@@ -133,8 +134,8 @@ int term_close(struct rsm *r)
 	r->dirty = true;
 
 	/* Commit first, so that the hello describes what is on the disk. */
-	calls_expire(r, true);
-	err = calls_flush(r);
+	polls_expire(r, true);
+	err = batch_flush(r);
 	if (err)
 		return err;
 	err = volume_measure(r);

@@ -27,9 +27,9 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "replica/rsm.h"
-#include "service/calls.h"
+#include "service/batch.h"
 #include "service/origin.h"
+#include "service/request.h"
 #include "service/space.h"
 #include "service/status.h"
 #include "state/quorum.h"
@@ -105,13 +105,13 @@ static int propose_if_confirmed(struct rsm *r, const struct request *rq,
 	uint64_t next = index_at_request(r, rq) + 1;
 
 	if (!roster_quorum_acked(r, roster, next)) {
-		calls_explain(r, rq, STORE_WAIT,
+		batch_explain(r, rq, STORE_WAIT,
 			      "no majority of the replicas %s has replied yet",
 			      roster->text);
 		return r->disk.index < next ? rsm_propose_no_op(r) : 0;
 	}
 
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	batch_reply(r, rq, STORE_UNCOUNTED, 0);
 	return rsm_propose_roster(r, roster);
 }
 
@@ -133,33 +133,33 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 	 */
 	status_explain_store(r, reason);
 	if (*reason) {
-		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		batch_explain(r, rq, STORE_WAIT, "%s", reason);
 		return 0;
 	}
 
 	/* An earlier attempt has made the change. */
 	if (done && retry) {
-		calls_explain(r, rq, STORE_OK, "%s", r->disk.roster.text);
+		batch_explain(r, rq, STORE_OK, "%s", r->disk.roster.text);
 		return 0;
 	}
 
 	refusal = edit_roster(r, name, add, &roster);
 	if (refusal) {
-		calls_explain(r, rq, STORE_REFUSED, "cannot %s %s: %s",
+		batch_explain(r, rq, STORE_REFUSED, "cannot %s %s: %s",
 			      add ? "add" : "remove", name, refusal);
 		return 0;
 	}
 
 	/* The new roster takes effect at once, so it must be able to serve. */
 	if (add && !member) {
-		calls_explain(r, rq, STORE_WAIT,
+		batch_explain(r, rq, STORE_WAIT,
 			      "%s is not running, or does not reply: start or "
 			      "resume it",
 			      name);
 		return 0;
 	}
 	if (!roster_quorum_live(r, &roster) || (add && !peer_live(member))) {
-		calls_explain(r, rq, STORE_WAIT,
+		batch_explain(r, rq, STORE_WAIT,
 			      "the replicas %s do not all have the state yet",
 			      roster.text);
 		return 0;
@@ -181,7 +181,7 @@ static bool waits_for_hello(struct rsm *r, const struct request *rq)
 			continue;
 		if (p->hello)
 			continue;
-		calls_explain(
+		batch_explain(
 			r, rq, STORE_WAIT,
 			"%s has not reported its disk; if it hangs, stop it",
 			p->name);
@@ -215,7 +215,7 @@ static bool refuses_number(struct rsm *r, const struct request *rq,
 	if (number > highest)
 		return false;
 
-	calls_explain(r, rq, STORE_REFUSED, STORE_NUMBER_TOO_LOW, "the store",
+	batch_explain(r, rq, STORE_REFUSED, STORE_NUMBER_TOO_LOW, "the store",
 		      highest, number);
 	return true;
 }
@@ -252,7 +252,7 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 	int err;
 
 	if (target && target->damaged && !retry) {
-		calls_explain(r, rq, STORE_REFUSED,
+		batch_explain(r, rq, STORE_REFUSED,
 			      "cannot force %s: its disk is damaged or full; "
 			      "see 'gsock store status %s'",
 			      name, r->store);
@@ -261,19 +261,19 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 
 	/* A forced replica leaves to join again, which may lose its reply. */
 	if (!is_target && (target || retry)) {
-		calls_explain(r, rq, STORE_WAIT, "%s does not reply", name);
+		batch_explain(r, rq, STORE_WAIT, "%s does not reply", name);
 		return 0;
 	}
 
 	/* An earlier attempt has forced the store. */
 	if (done && retry) {
-		calls_explain(r, rq, STORE_OK, "%s", name);
+		batch_explain(r, rq, STORE_OK, "%s", name);
 		return 0;
 	}
 
 	refusal = is_target ? force_refusal(r) : "it is not running";
 	if (refusal) {
-		calls_explain(r, rq, STORE_REFUSED, "cannot force %s: %s", name,
+		batch_explain(r, rq, STORE_REFUSED, "cannot force %s: %s", name,
 			      refusal);
 		return 0;
 	}
@@ -292,7 +292,7 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 	if (err)
 		return err;
 
-	calls_explain(r, rq, STORE_OK, "%s", name);
+	batch_explain(r, rq, STORE_OK, "%s", name);
 	return REJOIN;
 }
 
@@ -307,7 +307,7 @@ static void reply_store_exists(struct rsm *r, const struct request *rq,
 
 	/* A first attempt cannot be what has created a store that has served. */
 	if (!same_replicas || (disk->commit_index && !retry)) {
-		calls_explain(r, rq, STORE_REFUSED,
+		batch_explain(r, rq, STORE_REFUSED,
 			      "store %s exists already, with the replicas %s",
 			      r->store, disk->roster.text);
 		return;
@@ -315,15 +315,15 @@ static void reply_store_exists(struct rsm *r, const struct request *rq,
 
 	/* The creation is under way. The client's next attempt waits for its end. */
 	if (!retry) {
-		calls_reply(r, rq, STORE_UNCOUNTED, 0);
+		batch_reply(r, rq, STORE_UNCOUNTED, 0);
 		return;
 	}
 
 	status_explain_store(r, reason);
 	if (*reason)
-		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		batch_explain(r, rq, STORE_WAIT, "%s", reason);
 	else
-		calls_explain(r, rq, STORE_OK, "%s", founders->text);
+		batch_explain(r, rq, STORE_OK, "%s", founders->text);
 }
 
 static void reply_founder_absent(struct rsm *r, const struct request *rq,
@@ -334,7 +334,7 @@ static void reply_founder_absent(struct rsm *r, const struct request *rq,
 
 	for_each_peer(p, r)
 		text_append(running, " %s", p->name);
-	calls_explain(r, rq, STORE_WAIT,
+	batch_explain(r, rq, STORE_WAIT,
 		      "replica %s is not running: start it. Omit it only if "
 		      "it has never had a disk of this store. These run:%s",
 		      name, running);
@@ -347,14 +347,14 @@ static bool waits_for_damaged(struct rsm *r, const struct request *rq)
 
 	for_each_peer(p, r) {
 		if (p->full) {
-			calls_explain(r, rq, STORE_WAIT,
+			batch_explain(r, rq, STORE_WAIT,
 				      "%s has a full disk: free some space",
 				      p->name);
 			return true;
 		}
 		if (!p->damaged)
 			continue;
-		calls_explain(r, rq, STORE_WAIT,
+		batch_explain(r, rq, STORE_WAIT,
 			      "%s has a damaged disk: stop it, and move its "
 			      "directory away",
 			      p->name);
@@ -387,7 +387,7 @@ static int create(struct rsm *r, const struct request *rq,
 	if (waits_for_hello(r, rq) || waits_for_damaged(r, rq))
 		return 0;
 
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	batch_reply(r, rq, STORE_UNCOUNTED, 0);
 	return term_found_store(r, founders);
 }
 
@@ -397,7 +397,7 @@ static void get_origin(struct rsm *r, const struct request *rq)
 	put_num(&r->result, highest_number(r), 8);
 	put_num(&r->result, r->disk.quota, 8);
 	put_num(&r->result, space_capacity(r), 8);
-	calls_reply(r, rq, STORE_OK, 0);
+	batch_reply(r, rq, STORE_OK, 0);
 }
 
 static int set_origin(struct rsm *r, const struct request *rq, struct rbuf args)
@@ -408,18 +408,18 @@ static int set_origin(struct rsm *r, const struct request *rq, struct rbuf args)
 	store_get_origin(&args, &expected);
 	store_get_origin(&args, &roster.origin);
 	if (!rbuf_done(&args) || !roster.origin.id) {
-		calls_explain(r, rq, STORE_REFUSED, "the request is malformed");
+		batch_explain(r, rq, STORE_REFUSED, "the request is malformed");
 		return 0;
 	}
 
 	/* An earlier attempt has made the change, which is durable by now. */
 	if (store_origin_equal(&r->disk.roster.origin, &roster.origin)) {
-		calls_reply(r, rq, STORE_OK, 0);
+		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}
 
 	if (!store_origin_equal(&r->disk.roster.origin, &expected)) {
-		calls_explain(r, rq, STORE_REFUSED,
+		batch_explain(r, rq, STORE_REFUSED,
 			      "another command is recovering store %s",
 			      r->store);
 		return 0;
@@ -428,7 +428,7 @@ static int set_origin(struct rsm *r, const struct request *rq, struct rbuf args)
 	    refuses_number(r, rq, roster.origin.number))
 		return 0;
 
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	batch_reply(r, rq, STORE_UNCOUNTED, 0);
 	return rsm_propose_roster(r, &roster);
 }
 
@@ -440,7 +440,7 @@ static int access_origin(struct rsm *r, const struct request *rq,
 
 	status_explain_store(r, reason);
 	if (*reason) {
-		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		batch_explain(r, rq, STORE_WAIT, "%s", reason);
 		return 0;
 	}
 
@@ -453,7 +453,7 @@ static int access_origin(struct rsm *r, const struct request *rq,
 /* Reply with @refusal. That is no error of this replica, so return 0. */
 static int refuse(struct rsm *r, const struct request *rq, const char *refusal)
 {
-	calls_explain(r, rq, STORE_REFUSED, "%s", refusal);
+	batch_explain(r, rq, STORE_REFUSED, "%s", refusal);
 	return 0;
 }
 
@@ -468,17 +468,17 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 
 	status_explain_store(r, reason);
 	if (*reason) {
-		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		batch_explain(r, rq, STORE_WAIT, "%s", reason);
 		return 0;
 	}
 
 	if (quota == r->disk.quota &&
 	    r->disk.commit_index >= r->space.quota_index) {
-		calls_reply(r, rq, STORE_OK, 0);
+		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}
 
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	batch_reply(r, rq, STORE_UNCOUNTED, 0);
 	if (quota == r->disk.quota)
 		return 0;
 	quota = htobe64(quota);
@@ -506,7 +506,7 @@ static bool declines_as_damaged(struct rsm *r, const struct request *rq,
 		return false;
 
 	status_explain_damage(r, reason);
-	calls_explain(r, rq, STORE_WAIT, "%s", reason);
+	batch_explain(r, rq, STORE_WAIT, "%s", reason);
 	return true;
 }
 
@@ -525,7 +525,7 @@ static bool declines_as_follower(struct rsm *r, const struct request *rq,
 		return false;
 
 	/* The sequencer gives the reason, if there is one. */
-	calls_explain(r, rq, STORE_WAIT, "%s", "");
+	batch_explain(r, rq, STORE_WAIT, "%s", "");
 	return true;
 }
 
@@ -546,7 +546,7 @@ int admin_request(struct rsm *r, const struct request *rq)
 	/* Every client may read the status. */
 	if (op == STORE_STATUS) {
 		status_put(r);
-		calls_reply(r, rq, STORE_OK, 0);
+		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}
 
@@ -561,7 +561,7 @@ int admin_request(struct rsm *r, const struct request *rq)
 		return refuse(r, rq, "that is not the name of a replica");
 	if (op == STORE_CREATE &&
 	    (!roster_parse(&founders, name) || !founders.size)) {
-		calls_explain(r, rq, STORE_REFUSED,
+		batch_explain(r, rq, STORE_REFUSED,
 			      "that is no list of replicas: give 1 to %d "
 			      "different names, separated by commas",
 			      GSOCK_REPLICAS_MAX);
@@ -584,8 +584,8 @@ int admin_request(struct rsm *r, const struct request *rq)
 		 * Only this replica knows the client's identity, so it submits
 		 * the command as its own.
 		 */
-		rsm_submit(r, b.data, b.len);
-		calls_reply(r, rq, STORE_OK, 0);
+		rsm_propose_command(r, b.data, b.len);
+		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	default:
 		return reconfigure(r, rq, name, op == STORE_ADD);

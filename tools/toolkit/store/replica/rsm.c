@@ -38,10 +38,12 @@
 #include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
+#include "replica/requests.h"
 #include "replica/rsm.h"
-#include "service/calls.h"
+#include "service/batch.h"
 #include "service/lag.h"
 #include "service/machine.h"
+#include "service/polls.h"
 #include "service/readers.h"
 #include "service/status.h"
 #include "service/version.h"
@@ -81,7 +83,7 @@ static void disconnect(struct rsm *r)
 	election_reset(r);
 
 	/* There is no socket for the replies, so clients repeat their requests. */
-	calls_expire(r, true);
+	polls_expire(r, true);
 	r->replies.len = 0;
 	r->waiters.len = 0;
 
@@ -134,7 +136,7 @@ static int start_rejoin(struct rsm *r)
 {
 	int err;
 
-	err = calls_flush(r);
+	err = batch_flush(r);
 	if (err)
 		return err;
 	err = install_stop(r, true);
@@ -176,7 +178,7 @@ static int commit_and_settle(struct rsm *r)
 	int err;
 
 	/* An ACK says that entries are on the disk, so commit first. */
-	err = calls_commit(r);
+	err = batch_commit(r);
 	if (err)
 		return err;
 
@@ -184,7 +186,7 @@ static int commit_and_settle(struct rsm *r)
 	err = ack_committed(r);
 	if (err)
 		return err;
-	err = calls_flush(r);
+	err = batch_flush(r);
 	if (err)
 		return err;
 	err = ack_settle(r);
@@ -192,7 +194,7 @@ static int commit_and_settle(struct rsm *r)
 		return err;
 
 	/* If the commit index has grown, polls may have results now. */
-	return calls_flush(r);
+	return batch_flush(r);
 }
 
 /* Unless @err is set, commit, reply and acknowledge. This ends every event. */
@@ -318,10 +320,10 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	struct peer *p;
 
 	if (msg->query || type == STORE_SINGLE || type == STORE_LOCATE) {
-		if (msg->reader || calls_is_as_reader(msg))
+		if (msg->reader || requests_is_as_reader(msg))
 			readers_enqueue(r, msg);
 		else
-			rsm_check(r, calls_receive(r, msg));
+			rsm_check(r, requests_receive(r, msg));
 		return;
 	}
 	if (type == STORE_CLIENT_ECHO) {
@@ -501,7 +503,7 @@ static int tend_volume(struct rsm *r)
 		r->damage.was_full = false;
 
 	if (r->volume.must_truncate) {
-		err = calls_flush(r);
+		err = batch_flush(r);
 		if (err)
 			return err;
 	}
@@ -514,7 +516,7 @@ static void tick_timer(struct kit_timer *timer)
 	int err = 0;
 
 	r->dirty = true;
-	calls_expire(r, false);
+	polls_expire(r, false);
 	locate_tick(r);
 	lag_tick(r);
 	failover_tick(r);
@@ -630,7 +632,7 @@ static void readers_timer(struct kit_timer *timer)
 
 	if (!readers_pause_ms(r)) {
 		readers_begin_turn(r);
-		rsm_settle(r, readers_serve(r));
+		rsm_settle(r, requests_serve_readers(r));
 		readers_end_turn(r);
 	}
 	readers_schedule(r);
@@ -744,11 +746,7 @@ void rsm_free(struct rsm *r)
 
 int rsm_submit(struct rsm *r, const void *data, size_t len)
 {
-	if (len > GSOCK_CALL_MAX)
-		return -EMSGSIZE;
-	if (!rsm_serving(r) || rsm_propose(r, ENTRY_SUBMITTED, data, len))
-		return -EAGAIN;
-	return 0;
+	return rsm_propose_command(r, data, len);
 }
 
 int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
@@ -783,6 +781,11 @@ bool rsm_lacks_owner_role(const struct rsm *r)
 	return self.role < GROUP_ROLE_OWNER;
 }
 
+bool rsm_serves_reader(const struct rsm *r)
+{
+	return r->readers.executing;
+}
+
 uint64_t rsm_index(const struct rsm *r)
 {
 	return r->disk.index;
@@ -796,6 +799,11 @@ uint64_t rsm_first(const struct rsm *r)
 uint64_t rsm_commit_index(const struct rsm *r)
 {
 	return r->disk.commit_index;
+}
+
+unsigned int rsm_version(const struct rsm *r)
+{
+	return r->disk.version.machine;
 }
 
 uint64_t rsm_capacity(const struct rsm *r)

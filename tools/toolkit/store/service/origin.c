@@ -19,9 +19,10 @@
 #include "port/wire.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/calls.h"
 #include "service/machine.h"
 #include "service/origin.h"
+#include "service/polls.h"
+#include "service/request.h"
 
 static const struct store_origin *origin_of(const struct rsm *r)
 {
@@ -58,7 +59,7 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 
 	/* A held poll has passed the checks of calls.c under the former origin. */
 	if (!store_origin_equal(origin_of(r), next)) {
-		calls_expire(r, true);
+		polls_expire(r, true);
 		r->result.len =
 			0; /* those replies are not the entry's result */
 	}

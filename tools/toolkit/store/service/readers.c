@@ -10,15 +10,12 @@
 #include <sys/param.h>
 #include "port/port.h"
 #include "replica/replica.h"
-#include "service/calls.h"
 #include "service/readers.h"
 
 #define US_PER_MS 1000
 
 /* A turn begins no further request after this time. */
 #define TURN_US 1000
-/* Sending may take longer than serving, so it must not all be left to the end of a turn. */
-#define UNSENT_BYTES_MAX 4096
 /* Readers get one part in so many of the time, until CONTENTION_MS after another's call. */
 #define SHARE_DIVISOR 10
 #define CONTENTION_MS 100
@@ -30,13 +27,6 @@
 #define LINK_BYTES_PER_US 125
 /* The size of the queue, in which a request counts with its overhead. */
 #define QUEUE_BYTES_MAX (4 << 20)
-
-/* A request in readers.queue. @msg.data points to @data. */
-struct queued_request {
-	STAILQ_ENTRY(queued_request) link;
-	struct kit_msg msg;
-	uint8_t data[];
-};
 
 /* ---- the share ---- */
 
@@ -81,7 +71,7 @@ uint64_t readers_pause_ms(const struct rsm *r)
 
 /* ---- turns ---- */
 
-static struct queued_request *dequeue(struct readers *readers)
+struct queued_request *readers_dequeue(struct readers *readers)
 {
 	struct queued_request *request = STAILQ_FIRST(&readers->queue);
 
@@ -95,25 +85,6 @@ static struct queued_request *dequeue(struct readers *readers)
 static bool has_work(const struct readers *readers)
 {
 	return !STAILQ_EMPTY(&readers->queue) || readers->polls.next;
-}
-
-/* Serve one request or one poll. The two alternate, so that neither starves. */
-static int serve_next(struct rsm *r)
-{
-	struct readers *readers = &r->readers;
-	struct queued_request *request;
-	int err;
-
-	readers->poll_is_next = !readers->poll_is_next;
-	if (readers->poll_is_next)
-		return calls_try_next_poll(r, &readers->polls);
-
-	request = dequeue(readers);
-	if (!request)
-		return 0;
-	err = calls_receive(r, &request->msg);
-	free(request);
-	return err;
 }
 
 void readers_begin_turn(struct rsm *r)
@@ -138,18 +109,6 @@ void readers_end_turn(struct rsm *r)
 {
 	r->readers.in_turn = false;
 	readers_charge_time(r, r->readers.turn_began_us);
-}
-
-int readers_serve(struct rsm *r)
-{
-	int err = 0;
-
-	while (!err && readers_turn_goes_on(r)) {
-		err = serve_next(r);
-		if (!err && r->replies.len > UNSENT_BYTES_MAX)
-			err = calls_flush(r);
-	}
-	return err;
 }
 
 void readers_schedule(struct rsm *r)
@@ -193,11 +152,6 @@ void readers_init(struct rsm *r)
 void readers_stop(struct rsm *r)
 {
 	while (!STAILQ_EMPTY(&r->readers.queue))
-		free(dequeue(&r->readers));
+		free(readers_dequeue(&r->readers));
 	kit_timer_stop(r->loop, &r->readers.turn);
-}
-
-bool rsm_serves_reader(const struct rsm *r)
-{
-	return r->readers.executing;
 }

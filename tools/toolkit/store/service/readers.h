@@ -9,6 +9,13 @@
 
 struct rsm;
 
+/* A request in readers.queue. @msg.data points to @data. */
+struct queued_request {
+	STAILQ_ENTRY(queued_request) link;
+	struct kit_msg msg;
+	uint8_t data[];
+};
+
 /**
  * struct readers - the work for the clients that may only read
  * @queue: their requests that have yet to be served, oldest first
@@ -41,8 +48,11 @@ void readers_init(struct rsm *r);
 /* Drop the queued requests, whose socket is closed. */
 void readers_stop(struct rsm *r);
 
-/* Pass @msg to calls_receive() in a later turn, or drop it if the queue is full. */
+/* Keep @msg for a later turn, or drop it if the queue is full. */
 void readers_enqueue(struct rsm *r, const struct kit_msg *msg);
+
+/* Remove the oldest request from the queue, for free(). Return NULL if there is none. */
+struct queued_request *readers_dequeue(struct readers *readers);
 
 /* Arrange for the next turn, if a request or a poll is due. */
 void readers_schedule(struct rsm *r);
@@ -56,9 +66,6 @@ void readers_end_turn(struct rsm *r);
 
 /* Return whether a request or a poll is due, and the turn has time left for it. */
 bool readers_turn_goes_on(const struct rsm *r);
-
-/* Serve the requests and the polls of readers until their turn is over. */
-int readers_serve(struct rsm *r);
 
 /* A client that is no reader has made a request, so limit the readers for a while. */
 void readers_note_contention(struct rsm *r);

@@ -19,7 +19,7 @@
 #include "port/wire.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
-#include "service/calls.h"
+#include "service/batch.h"
 #include "service/snapshot.h"
 #include "state/view.h"
 
@@ -189,7 +189,7 @@ int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary)
 	int err;
 
 	/* The snapshot must have all that the summary describes. */
-	err = calls_flush(r);
+	err = batch_flush(r);
 	if (err)
 		return err;
 

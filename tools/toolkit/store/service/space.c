@@ -18,7 +18,9 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
+#include "service/batch.h"
 #include "service/calls.h"
+#include "service/request.h"
 #include "service/snapshot.h"
 #include "service/space.h"
 #include "state/quorum.h"
@@ -112,7 +114,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 	/* One entry may exceed the limit of the log, but not what the disks can take. */
 	if (rq->data.len > MAX(state_limit(r), limit)) {
 		kit_explain_full(text, sizeof(text), r->store, r->disk.quota);
-		calls_explain(r, rq, STORE_NO_ROOM, "%s", text);
+		batch_explain(r, rq, STORE_NO_ROOM, "%s", text);
 		return true;
 	}
 
@@ -123,7 +125,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 		return false;
 
 	hasten_compaction(r);
-	calls_explain(r, rq, STORE_WAIT, "the store is compacting its log");
+	batch_explain(r, rq, STORE_WAIT, "the store is compacting its log");
 	return true;
 }
 
@@ -331,7 +333,7 @@ int space_make_room(struct rsm *r, const struct entry *entry)
 
 	/* A failed commit would end the transfers too, and the store would lack two replicas. */
 	snapshot_stop(r);
-	err = calls_flush(r);
+	err = batch_flush(r);
 	if (err)
 		return err;
 	return db_checkpoint(&r->db, &done);

@@ -19,8 +19,9 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
-#include "service/calls.h"
+#include "service/batch.h"
 #include "service/lag.h"
+#include "service/request.h"
 #include "service/space.h"
 #include "service/status.h"
 #include "state/damage.h"
@@ -467,7 +468,7 @@ void status_decline(struct rsm *r, const struct request *rq)
 	char reason[REASON_MAX];
 
 	status_wait_reason(r, reason);
-	calls_explain(r, rq, STORE_WAIT, "%s", reason);
+	batch_explain(r, rq, STORE_WAIT, "%s", reason);
 }
 
 /* ---- the status ---- */

@@ -176,8 +176,3 @@ int version_found(struct rsm *r, struct store_version version)
 {
 	return raise_version(r, version);
 }
-
-unsigned int rsm_version(const struct rsm *r)
-{
-	return r->disk.version.machine;
-}
