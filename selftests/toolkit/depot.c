@@ -179,7 +179,7 @@ static void run_program(struct sim_proc *p, struct machine *m,
 static int tables_load(void *arg, sqlite3 *sql)
 {
 	struct machine *m = arg;
-	struct db *db = &m->rsm->db;
+	struct db *db = &m->rsm->storage.db;
 	bool old = rsm_version(m->rsm) == 1;
 	int err;
 
@@ -200,7 +200,7 @@ static int tables_apply(void *arg, uint64_t index, bool submitted,
 			struct rbuf command, struct wbuf *result)
 {
 	struct machine *m = arg;
-	struct db *db = &m->rsm->db;
+	struct db *db = &m->rsm->storage.db;
 	bool old = rsm_version(m->rsm) == 1;
 	unsigned int type;
 	int err = 0;
@@ -318,7 +318,7 @@ void depot_run(int i, unsigned int version)
 static bool serves(const struct rsm *r)
 {
 	return r && rsm_serving(r) && roster_settled(r) &&
-	       r->disk.commit_index == r->disk.index;
+	       r->disk->commit_index == r->disk->index;
 }
 
 void depot_await(int i)

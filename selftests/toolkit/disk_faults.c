@@ -109,7 +109,7 @@ static bool is_newer(struct mark a, struct mark b)
 
 static struct mark end_of(const struct rsm *r)
 {
-	return (struct mark){ r->disk.term, r->disk.index };
+	return (struct mark){ r->disk->term, r->disk->index };
 }
 
 /* @r has won an election, and begins the term with its own log. */
@@ -137,7 +137,7 @@ static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 		sim_fail("%s has given up its disk id without a cause",
 			 r->name);
 
-	disk->disk_id = r->disk.disk_id;
+	disk->disk_id = r->disk->disk_id;
 	disk->end = (struct mark){};
 	disk->had = (struct mark){};
 	disk->current_term = 0;
@@ -147,20 +147,20 @@ static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 /* @r sends a message outside a transaction, and so may reveal all that it has. */
 static void observe(struct known_disk *disk, const struct rsm *r)
 {
-	if (disk->disk_id != r->disk.disk_id)
+	if (disk->disk_id != r->disk->disk_id)
 		note_new_disk(disk, r);
 
 	if (is_newer(disk->end, end_of(r)))
 		sim_fail("%s has forgotten the entries after %lu in silence",
-			 r->name, r->disk.index);
-	if (disk->current_term > r->disk.current_term)
+			 r->name, r->disk->index);
+	if (disk->current_term > r->disk->current_term)
 		sim_fail("%s has forgotten a vote in silence", r->name);
 
 	disk->end = end_of(r);
-	disk->current_term = r->disk.current_term;
+	disk->current_term = r->disk->current_term;
 	if (is_newer(disk->end, disk->had))
 		disk->had = disk->end;
-	faults->term = MAX(faults->term, r->disk.term);
+	faults->term = MAX(faults->term, r->disk->term);
 }
 
 /* Do as SQLite's automatic checkpoint does, but early enough for a short run to have many. */
@@ -186,15 +186,15 @@ static void on_send(struct sim_proc *p, const struct kit_dest *dest,
 	if (!r || r->loop != p->loop || r->phase == DAMAGED)
 		return;
 
-	if (sqlite3_get_autocommit(r->db.sql))
+	if (sqlite3_get_autocommit(r->storage.db.sql))
 		observe(&faults->known[index], r);
 	if (!dest->reply.id && *(const uint8_t *)data == STORE_BEGIN)
 		check_term(r);
-	sqlite3_wal_hook(r->db.sql, on_commit, &faults->known[index]);
+	sqlite3_wal_hook(r->storage.db.sql, on_commit, &faults->known[index]);
 
 	/* A small store fits into SQLite's cache, and would never read its files. */
 	if (faults->known[index].victim && sim_one_in(20))
-		sqlite3_db_release_memory(r->db.sql);
+		sqlite3_db_release_memory(r->storage.db.sql);
 }
 
 /* ---- what the replicas say ---- */
@@ -474,7 +474,7 @@ static bool all_vote(void)
 		if (!r || !rsm_serving(r) || !roster_settled(r))
 			return false;
 		for_each_replica(
-			j) if (!peer_live(roster_voter(r, &r->disk.roster,
+			j) if (!peer_live(roster_voter(r, &r->disk->roster,
 						       j))) return false;
 	}
 	return true;
@@ -498,7 +498,7 @@ static const struct rsm *newest_intact(void)
 	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
-		if (is_corrupt(i) || !r->disk.term)
+		if (is_corrupt(i) || !r->disk->term)
 			continue;
 		if (!newest || is_newer(end_of(r), end_of(newest)))
 			newest = r;
@@ -527,11 +527,11 @@ static bool lacks_intact_majority(void)
 	for_each_replica(i)
 	{
 		if (!is_corrupt(i) &&
-		    roster_lists(&newest->disk.roster, sim_node(i)->name,
+		    roster_lists(&newest->disk->roster, sim_node(i)->name,
 				 faults->known[i].disk_id))
 			intact++;
 	}
-	return intact < roster_quorum(&newest->disk.roster);
+	return intact < roster_quorum(&newest->disk->roster);
 }
 
 static void check_advice(void)
@@ -657,8 +657,8 @@ static bool all_have_committed_the_same(void)
 	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
-		if (r->batch || r->disk.index != r->stamp.index ||
-		    r->disk.index != faults->store.rsm_of(0)->disk.index)
+		if (r->storage.batch || r->disk->index != r->storage.stamp.index ||
+		    r->disk->index != faults->store.rsm_of(0)->disk->index)
 			return false;
 	}
 	return true;
@@ -668,7 +668,7 @@ static bool all_have_committed_the_same(void)
 static void check_named(int index)
 {
 	const struct known_disk *disk = &faults->known[index];
-	uint64_t count = faults->store.rsm_of(index)->stamp.record.count;
+	uint64_t count = faults->store.rsm_of(index)->storage.stamp.record.count;
 
 	SIM_CHECK(disk->victim || !count);
 	SIM_CHECK(!disk->moved_aside || disk->named);
@@ -690,9 +690,9 @@ bool disk_faults_finish(void)
 
 	/* The snapshots of a program may differ; its results are in the log. */
 	r = faults->store.rsm_of(0);
-	for (unsigned int n = 0; rsm_table(r, n); n++)
+	for (unsigned int n = 0; storage_table(&r->storage, n); n++)
 		if (n < TABLE_STATE_MACHINE || !r->ops->local_tables)
-			compare_table(rsm_table(r, n));
+			compare_table(storage_table(&r->storage, n));
 
 	for_each_replica(i) check_named(i);
 	sim_count("runs that end with equal rows");

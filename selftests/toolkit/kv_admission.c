@@ -85,7 +85,7 @@ static bool all_are_equal(void)
 {
 	for (int i = 0; i < KVT_REPLICAS; i++)
 		if (*rsm_errmsg(rsm_of(i)) ||
-		    rsm_of(i)->disk.hash != rsm_of(0)->disk.hash)
+		    rsm_of(i)->disk->hash != rsm_of(0)->disk->hash)
 			return false;
 	return true;
 }
@@ -212,7 +212,7 @@ static void admit_alone(struct kvt_client *c, struct rsm *deviant)
 	bool is_sequencer = rsm_sequencer(deviant);
 	int err;
 
-	deviant->disk.quota = 0;
+	deviant->disk->quota = 0;
 	err = KVT(c, PUT("b", kvt_text('x', QUOTA))).error;
 
 	/*
@@ -243,7 +243,7 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 	SIM_AWAIT(rsm_index(rsm_of(0)) != index, 5000);
 
 	/* The next write corrects the stamp, whose quota would reveal the damage. */
-	rsm_of(0)->disk.quota = QUOTA;
+	rsm_of(0)->disk->quota = QUOTA;
 	SIM_CHECK(!KVT(c, ADD("a", 1)).error);
 	SIM_AWAIT(rsm_of(0)->phase == DAMAGED, 5000);
 
@@ -252,7 +252,7 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 	SIM_CHECK(KVT(c, GET("a")).item[0].number == 2);
 	SIM_CHECK(!KVT(c, GET("b")).count);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
-	SIM_CHECK(rsm_of(0)->stamp.record.count == 1);
+	SIM_CHECK(rsm_of(0)->storage.stamp.record.count == 1);
 }
 
 static int find_sequencer(void)
@@ -266,7 +266,7 @@ static int find_sequencer(void)
 static void propose_hold(struct sim_proc *p)
 {
 	struct rsm *r = rsm_of(p->node->index);
-	struct roster roster = r->disk.roster;
+	struct roster roster = r->disk->roster;
 
 	roster.origin.holder = STORE_NO_HOLDER_YET;
 	SIM_CHECK(!rsm_propose_roster(r, &roster));
@@ -305,7 +305,7 @@ SIM_SCENARIO(damage, rejection_outlasts_the_sequencer)
 	struct kvt_client *c = start_with_quota();
 	struct sim_proc *sequencer = kvt_store.proc[find_sequencer()];
 
-	some_follower()->disk.quota = 0;
+	some_follower()->disk->quota = 0;
 	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
 	sim_kill(sequencer);
 	sim_run(15000);
@@ -327,7 +327,7 @@ SIM_SCENARIO(damage, rejects_alone)
 {
 	struct kvt_client *c = start_with_quota();
 
-	rsm_of(sim->seed % KVT_REPLICAS)->disk.quota = 1;
+	rsm_of(sim->seed % KVT_REPLICAS)->disk->quota = 1;
 	expect_additions_run_once(c);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
 }
@@ -336,7 +336,7 @@ SIM_SCENARIO(damage, holds_back_alone)
 {
 	struct kvt_client *c = start_with_quota();
 
-	some_follower()->disk.roster.origin.holder = STORE_NO_HOLDER_YET;
+	some_follower()->disk->roster.origin.holder = STORE_NO_HOLDER_YET;
 	expect_additions_run_once(c);
 }
 
@@ -344,7 +344,7 @@ SIM_SCENARIO(damage, has_another_version_alone)
 {
 	struct kvt_client *c = start_with_quota();
 
-	some_follower()->disk.version.machine = 0;
+	some_follower()->disk->version.machine = 0;
 	expect_additions_run_once(c);
 }
 
@@ -371,7 +371,7 @@ SIM_SCENARIO(damage, follower_denies_execution)
 
 static void change_values(struct sim_proc *p)
 {
-	struct db *db = &rsm_of(p->node->index)->db;
+	struct db *db = &rsm_of(p->node->index)->storage.db;
 
 	SIM_CHECK(!db_exec(db, "UPDATE kv_history SET value = x'32'", ""));
 }
@@ -387,5 +387,5 @@ SIM_SCENARIO(damage, found_by_a_rejected_call)
 		      PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
 	SIM_AWAIT(r->phase == DAMAGED, 1000);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
-	SIM_CHECK(r->stamp.record.count == 1);
+	SIM_CHECK(r->storage.stamp.record.count == 1);
 }

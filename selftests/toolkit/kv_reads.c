@@ -346,7 +346,7 @@ SIM_SCENARIO(reads, slow_watcher)
 static void let_replicas_decline(bool decline)
 {
 	for (int i = 0; i < replicas; i++)
-		kvt_store.kv[i]->rsm->disk.roster.origin.holder =
+		kvt_store.kv[i]->rsm->disk->roster.origin.holder =
 			decline ? STORE_NO_HOLDER_YET : 0;
 }
 

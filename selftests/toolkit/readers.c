@@ -119,7 +119,7 @@ static int count_writes(void)
 /* The sequencer and the followers each lose a tenth, not always at the same time. */
 static void check_writer_beside(unsigned int flags, size_t len)
 {
-	uint64_t term = host_rsm(0)->disk.term;
+	uint64_t term = host_rsm(0)->disk->term;
 	int alone = count_writes(), beside, before;
 	struct flood *flood = start_flood(flags, len);
 
@@ -132,7 +132,7 @@ static void check_writer_beside(unsigned int flags, size_t len)
 	if (4 * beside < 3 * alone)
 		sim_fail("%d of %d writes remain", beside, alone);
 	SIM_CHECK(flood->results > before);
-	SIM_CHECK(host_rsm(1)->disk.term == term);
+	SIM_CHECK(host_rsm(1)->disk->term == term);
 }
 
 SIM_SCENARIO(readers, expensive_reads)
@@ -167,7 +167,7 @@ SIM_SCENARIO(readers, use_an_idle_store)
 	uint64_t term;
 
 	start_store();
-	term = host_rsm(0)->disk.term;
+	term = host_rsm(0)->disk->term;
 	bed->query_us = READ_US;
 	flood = start_flood(GSOCK_CALL_READ, 1);
 	sim_run(2000);
@@ -175,7 +175,7 @@ SIM_SCENARIO(readers, use_an_idle_store)
 	/* The sequencer executes each read twice. */
 	SIM_CHECK(flood->results > 2000 * 1000 / (3 * READ_US));
 	count_writes();
-	SIM_CHECK(host_rsm(1)->disk.term == term);
+	SIM_CHECK(host_rsm(1)->disk->term == term);
 }
 
 /* The calls of readers must not pile up in front of the writes while no majority follows. */
@@ -224,7 +224,7 @@ SIM_SCENARIO(readers, writer_is_told_of_failover)
 	start_store();
 	SIM_CHECK(await_sequencer() == 0);
 	follower = host_rsm(2);
-	term = follower->disk.term;
+	term = follower->disk->term;
 
 	/* The requests are remembered until the second tick. */
 	SIM_AWAIT(follower->lag.ticked_at, TICK_MS);
@@ -233,7 +233,7 @@ SIM_SCENARIO(readers, writer_is_told_of_failover)
 	sim_pause(bed->host[0].proc);
 	job = start_write(0, RECOVERY_MS);
 
-	SIM_AWAIT(follower->disk.term != term, 1500);
+	SIM_AWAIT(follower->disk->term != term, 1500);
 	SIM_AWAIT(!job->error, 30);
 }
 
@@ -254,7 +254,7 @@ static void send_poll(struct kit_sock *sock, const struct kv *kv, uint32_t id)
 	put_num(&b, id, 4);
 	put_num(&b, STORE_SOURCE, 1);
 	put_num(&b, STORE_POLL, 1);
-	put_num(&b, store_version_number(kv->rsm->disk.version), 4);
+	put_num(&b, store_version_number(kv->rsm->disk->version), 4);
 	put_num(&b, 0, 1); /* the flags */
 	put_num(&b, 1, 8); /* the client */
 	put_num(&b, id, 8);

@@ -274,7 +274,7 @@ static int find_sequencer(void)
 		const struct rsm *r = host_rsm(i);
 
 		if (r && rsm_sequencer(r) &&
-		    (found < 0 || r->disk.term > host_rsm(found)->disk.term))
+		    (found < 0 || r->disk->term > host_rsm(found)->disk->term))
 			found = i;
 	}
 	return found;

@@ -33,7 +33,7 @@ static uint64_t damage_count(int i)
 	/* The replica announces new damage only when its stamp has recorded that. */
 	if (!r || (r->damage.kind && r->phase != DAMAGED))
 		return 0;
-	return r->stamp.record.count;
+	return r->storage.stamp.record.count;
 }
 
 static bool is_damaged(int i)
@@ -116,10 +116,10 @@ static void run_unseen(struct sim_proc *p)
 {
 	struct rsm *r = host_rsm(p->node->index);
 
-	sums_track(r, false);
-	SIM_CHECK(!db_exec(&r->db, unseen_sql, ""));
-	SIM_CHECK(sqlite3_changes(r->db.sql) > 0);
-	sums_track(r, true);
+	sums_track(&r->storage, false);
+	SIM_CHECK(!db_exec(&r->storage.db, unseen_sql, ""));
+	SIM_CHECK(sqlite3_changes(r->storage.db.sql) > 0);
+	sums_track(&r->storage, true);
 }
 
 /* Change rows of the idle replica @i as bad memory would: the pages get valid checksums. */
@@ -140,7 +140,7 @@ static void change_unseen(int i, const char *sql)
 
 static void checkpoint(struct sim_proc *p)
 {
-	sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->db.sql, NULL,
+	sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->storage.db.sql, NULL,
 				  SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
 }
 
@@ -265,7 +265,7 @@ static void read_damaged_overflow(void (*read)(struct sim_proc *p))
 
 static void read_rows(struct sim_proc *p)
 {
-	struct db *db = &host_rsm(p->node->index)->db;
+	struct db *db = &host_rsm(p->node->index)->storage.db;
 	uint64_t sum;
 
 	sqlite3_db_release_memory(db->sql);
@@ -280,7 +280,7 @@ SIM_SCENARIO(damage, long_row_is_read)
 
 static void read_part_of_page(struct sim_proc *p)
 {
-	sqlite3 *sql = host_rsm(p->node->index)->db.sql;
+	sqlite3 *sql = host_rsm(p->node->index)->storage.db.sql;
 	char text[sizeof(FILLER)];
 	sqlite3_file *file;
 
@@ -456,14 +456,14 @@ static void propose_quota(struct sim_proc *p)
 static void forget_quota(struct sim_proc *p)
 {
 	struct rsm *r = host_rsm(p->node->index);
-	uint64_t quota = r->disk.quota;
+	uint64_t quota = r->disk->quota;
 
-	r->disk.quota = 0;
-	SIM_CHECK(!log_begin(r) && !log_save(r));
+	r->disk->quota = 0;
+	SIM_CHECK(!log_begin(&r->storage) && !log_save(&r->storage));
 
 	/* A lost write affects only the summary, and not the stamp. */
-	r->disk.quota = quota;
-	SIM_CHECK(!log_commit(r));
+	r->disk->quota = quota;
+	SIM_CHECK(!log_commit(&r->storage));
 }
 
 /* Likewise for the quota. The former summary has a valid checksum. */
@@ -471,7 +471,7 @@ SIM_SCENARIO(damage, quota_is_outdated)
 {
 	start_quiet(3);
 	SIM_CHECK(sim_call(P(0), propose_quota));
-	SIM_AWAIT(host_rsm(2)->disk.quota, 1000);
+	SIM_AWAIT(host_rsm(2)->disk->quota, 1000);
 
 	SIM_CHECK(sim_call(P(2), forget_quota));
 	stop(2);
@@ -525,7 +525,7 @@ SIM_SCENARIO(damage, scrub_under_load)
 	for (i = 0; i < 12; i++)
 		SIM_CHECK(!await(start_write(60000, 5000)));
 
-	scrub = &host_rsm(0)->scrub;
+	scrub = &host_rsm(0)->storage.scrub;
 	SIM_AWAIT(scrub->key, 2 * SCRUB_MS);
 	for (i = 0; scrub->steps; i++) {
 		SIM_CHECK(i < 100 && !await(start_write(60000, 5000)));
@@ -539,8 +539,8 @@ SIM_SCENARIO(damage, scrub_does_not_write)
 	start_quiet(3);
 	sim_run(5 * TICK_MS);
 	sim_break(P(0), SIM_AT_WRITE | SIM_AT_SYNC, 1);
-	SIM_AWAIT(host_rsm(0)->scrub.steps, SCRUB_MS);
-	SIM_AWAIT(!host_rsm(0)->scrub.steps, SCRUB_MS);
+	SIM_AWAIT(host_rsm(0)->storage.scrub.steps, SCRUB_MS);
+	SIM_AWAIT(!host_rsm(0)->storage.scrub.steps, SCRUB_MS);
 	SIM_CHECK(!P(0)->paused);
 }
 
@@ -697,9 +697,9 @@ SIM_SCENARIO(damage, recipient_verifies_tables)
 	host_wipe(2);
 	host_start(2);
 	SIM_AWAIT(host_rsm(2) && host_rsm(2)->install &&
-			  host_rsm(2)->sums.table[TABLE_LOG],
+			  host_rsm(2)->storage.sums.table[TABLE_LOG],
 		  PROMPT_MS);
-	host_rsm(2)->sums.table[TABLE_LOG]++;
+	host_rsm(2)->storage.sums.table[TABLE_LOG]++;
 	SIM_AWAIT(H(2)->serves, PROMPT_MS);
 	SIM_CHECK(strstr(sim_node(2)->warning, "with a wrong sum"));
 }
@@ -725,7 +725,7 @@ SIM_SCENARIO(damage, commits_are_lost)
 
 static void reset_write_ahead_log(struct sim_proc *p)
 {
-	SIM_CHECK(!sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->db.sql,
+	SIM_CHECK(!sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->storage.db.sql,
 					     NULL, SQLITE_CHECKPOINT_RESTART,
 					     NULL, NULL));
 }
@@ -773,16 +773,16 @@ SIM_SCENARIO(damage, writes_fail_for_a_while)
 	uint64_t disk_id;
 
 	start_quiet(3);
-	disk_id = host_rsm(2)->disk.disk_id;
+	disk_id = host_rsm(2)->disk->disk_id;
 	sim_node(2)->disk_fault = SIM_DISK_EIO;
 	writes(2);
 	sim_run(PROMPT_MS);
 	SIM_CHECK(strstr(H(2)->errmsg, "n2 is damaged"));
-	SIM_CHECK(roster_lists(&host_rsm(0)->disk.roster, "n2", disk_id));
+	SIM_CHECK(roster_lists(&host_rsm(0)->disk->roster, "n2", disk_id));
 
 	sim_node(2)->disk_fault = SIM_DISK_OK;
 	SIM_AWAIT(H(2)->serves, RECOVERY_MS);
-	SIM_CHECK(host_rsm(2)->disk.disk_id == disk_id && damage_count(2) == 1);
+	SIM_CHECK(host_rsm(2)->disk->disk_id == disk_id && damage_count(2) == 1);
 	bed_finish();
 }
 
@@ -863,7 +863,7 @@ static void empty_write_ahead_log(struct sim_proc *p)
 {
 	bool done;
 
-	SIM_CHECK(!db_checkpoint(&host_rsm(p->node->index)->db, &done) && done);
+	SIM_CHECK(!db_checkpoint(&host_rsm(p->node->index)->storage.db, &done) && done);
 }
 
 /* The scrub cannot find damage in a truncated log, so a power failure must not bring it back. */
@@ -913,7 +913,7 @@ SIM_SCENARIO(damage, others_scrub_first)
 	change_unseen(1, CHANGE_ENTRY);
 	damage_and_restart(2);
 	SIM_AWAIT(damage_count(1), 2 * TICK_MS);
-	SIM_CHECK(roster_voters(&host_rsm(0)->disk.roster) == 3);
+	SIM_CHECK(roster_voters(&host_rsm(0)->disk->roster) == 3);
 }
 
 /* A replica has passed each start, and failed again, while no majority could refill it. */
@@ -941,7 +941,7 @@ SIM_SCENARIO(damage, one_disk_at_a_time)
 	SIM_CHECK(sim_damage(sim_node(3), DB_PATH, SIM_JUNK_SECTOR, 0));
 	host_start(3);
 	SIM_AWAIT((H(3)->serves && H(4)->serves) ||
-			  roster_voters(&host_rsm(0)->disk.roster) < 4,
+			  roster_voters(&host_rsm(0)->disk->roster) < 4,
 		  2 * PROMPT_MS);
 	SIM_CHECK(H(3)->serves && H(4)->serves);
 	bed_finish();

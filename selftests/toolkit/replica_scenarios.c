@@ -70,7 +70,7 @@ static void send_forgeries(struct sim_proc *p)
 
 	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
 	put_num(&b, STORE_WRITE, 1);
-	put_num(&b, store_version_number(host_rsm(0)->disk.version), 4);
+	put_num(&b, store_version_number(host_rsm(0)->disk->version), 4);
 	for (i = 0; i < 25; i++)
 		put_num(&b, 0, 1);
 	put_num(&b, *(uint64_t *)p->arg, 8);
@@ -86,7 +86,7 @@ static void send_forgeries(struct sim_proc *p)
 	disk_put(&b, &(struct disk){ .disk_id = 1,
 				     .id = 1,
 				     .parent = *(uint64_t *)p->arg });
-	damage_record_put(&b, host_rsm(0));
+	damage_record_put(&b, &host_rsm(0)->storage);
 	put_num(&b, 0, 3);
 	dest = (struct kit_dest){ .order = GROUP_ORDER_FIFO };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
@@ -102,7 +102,7 @@ SIM_SCENARIO(replica, forged_messages)
 
 	bed_start(3, 3);
 	forger = sim_spawn(sim_node(3), "forger", send_forgeries,
-			   &host_rsm(0)->disk.id);
+			   &host_rsm(0)->disk->id);
 	SIM_AWAIT(!forger->alive, 5000);
 	bed_finish();
 }
@@ -187,13 +187,13 @@ SIM_SCENARIO(replica, term_is_not_resumed)
 	int i;
 
 	bed_start(3, 3);
-	term = host_rsm(0)->disk.term;
+	term = host_rsm(0)->disk->term;
 	kill_all();
 	sim_run(100);
 	for (i = 0; i < 3; i++)
 		host_start(i);
 	writes(1);
-	SIM_CHECK(host_rsm(await_sequencer())->disk.term > term);
+	SIM_CHECK(host_rsm(await_sequencer())->disk->term > term);
 }
 
 /* Replica 0 has the longest log, but of an older term. */
@@ -331,8 +331,8 @@ SIM_SCENARIO(replica, founders_have_different_lists)
 	sim_pause(P(0));
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n1", 500)));
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n1,n2", 500)));
-	SIM_CHECK(!strcmp(host_rsm(2)->disk.roster.text, "n1,n2"));
-	SIM_CHECK(!host_rsm(1)->disk.term && !host_rsm(2)->disk.term);
+	SIM_CHECK(!strcmp(host_rsm(2)->disk->roster.text, "n1,n2"));
+	SIM_CHECK(!host_rsm(1)->disk->term && !host_rsm(2)->disk->term);
 
 	sim_resume(P(0));
 	bed_finish();
@@ -368,7 +368,7 @@ SIM_SCENARIO(replica, founder_of_another_store)
 	host_wipe(1);
 	host_start(1);
 	job = start_admin(STORE_CREATE, "n1", 1000);
-	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.current_term, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk->current_term, 5000);
 	sim_break(P(1), SIM_AT_SEND, 1);
 	SIM_AWAIT(P(1)->paused, 1000);
 	sim_kill(P(1));
@@ -400,7 +400,7 @@ static void create_with_stuck_founder(void)
 	bed_create(3, 3);
 	for (i = 0; i < 3; i++)
 		host_start(i);
-	SIM_AWAIT(host_rsm(0) && host_rsm(0)->disk.roster.size, 5000);
+	SIM_AWAIT(host_rsm(0) && host_rsm(0)->disk->roster.size, 5000);
 	/* The first commit is the vote, and the second the term. Each has two syncs. */
 	sim_break(P(0), SIM_AT_SYNC, 3);
 	SIM_AWAIT(rsm_serving(host_rsm(1)) && rsm_serving(host_rsm(2)), 5000);
@@ -460,7 +460,7 @@ SIM_SCENARIO(replica, vote_outlives_process)
 	kill_all();
 	host_start(0);
 	host_start(1);
-	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.current_term >> 32 == 2, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk->current_term >> 32 == 2, 5000);
 	sim_break(P(1), SIM_AT_RECV, 1);
 	SIM_AWAIT(rsm_serving(host_rsm(0)), 5000);
 	sim_run(100);
@@ -482,11 +482,11 @@ SIM_SCENARIO(replica, higher_vote_closes_term)
 
 	bed_start(3, 3);
 	writes(1);
-	term = host_rsm(2)->disk.term;
+	term = host_rsm(2)->disk->term;
 	/* Such a vote comes from a view that the others have not been in. */
-	host_rsm(2)->disk.current_term = term + (5ULL << 32);
+	host_rsm(2)->disk->current_term = term + (5ULL << 32);
 	sim_evict(P(2));
-	SIM_AWAIT(host_rsm(0)->disk.term > term + (5ULL << 32), RECOVERY_MS);
+	SIM_AWAIT(host_rsm(0)->disk->term > term + (5ULL << 32), RECOVERY_MS);
 	bed_finish();
 }
 
@@ -661,7 +661,7 @@ SIM_SCENARIO(replica, restored_copy_is_detected)
 	host_start(0);
 	expect_wait("force s n0");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
-	SIM_CHECK(!await(start_read(5000)) && host_rsm(0)->disk.index > 6);
+	SIM_CHECK(!await(start_read(5000)) && host_rsm(0)->disk->index > 6);
 }
 
 /* ---- R7 ---- */
@@ -777,7 +777,7 @@ SIM_SCENARIO(replica, concurrent_changes)
 	b = start_admin(STORE_REMOVE, "n0", 5000);
 	SIM_CHECK(!await(a) && !await(b));
 	/* The changes are durable, but replica 1 need not be part of that majority. */
-	SIM_AWAIT(!strcmp(host_rsm(1)->disk.roster.text, "n1,n2,n3"), 5000);
+	SIM_AWAIT(!strcmp(host_rsm(1)->disk->roster.text, "n1,n2,n3"), 5000);
 	bed_finish();
 }
 
@@ -837,7 +837,7 @@ SIM_SCENARIO(replica, voter_leaves_before_change)
 	sim_run(200);
 	sim_resume(P(0));
 	sim_resume(P(1));
-	SIM_AWAIT(host_rsm(1)->disk.roster.size == 2, 5000);
+	SIM_AWAIT(host_rsm(1)->disk->roster.size == 2, 5000);
 	expect_wait("n2 is absent; 1 of 2 disks can vote");
 	bed_finish();
 }
@@ -852,7 +852,7 @@ SIM_SCENARIO(replica, removal_follows_a_failure)
 
 	sim_pause(P(2));
 	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 1000)));
-	SIM_CHECK(host_rsm(0)->disk.roster.size == 3);
+	SIM_CHECK(host_rsm(0)->disk->roster.size == 3);
 	sim_kill(P(2));
 	writes(1);
 }
@@ -893,7 +893,7 @@ SIM_SCENARIO(replica, change_waits_for_last)
 	sim_run(300);
 	sim_resume(P(1));
 	SIM_CHECK(await(a) && await(b));
-	SIM_CHECK(host_rsm(0)->disk.roster.size == 2);
+	SIM_CHECK(host_rsm(0)->disk->roster.size == 2);
 	bed_finish();
 }
 
@@ -1046,7 +1046,7 @@ static void expect_wait_for_disk(int i, uint64_t disk_id)
 /* Return true if the roster of replica @i has the disk @disk_id. */
 static bool knows_disk(int i, uint64_t disk_id)
 {
-	const struct roster *roster = &host_rsm(i)->disk.roster;
+	const struct roster *roster = &host_rsm(i)->disk->roster;
 	int k;
 
 	for (k = 0; k < roster->size; k++)
@@ -1064,7 +1064,7 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	writes(2);
 	restart_with_disk(1, 1);
 	SIM_AWAIT(H(1)->serves, 5000);
-	second = host_rsm(1)->disk.disk_id;
+	second = host_rsm(1)->disk->disk_id;
 
 	/* Replica 2 must have logged the second disk, or it cannot name it later. */
 	SIM_AWAIT(knows_disk(2, second), 5000);
@@ -1120,7 +1120,7 @@ SIM_SCENARIO(replica, new_disk_waits_for_removal)
 	durable = rsm_commit_index(host_rsm(0));
 	sim->on_send = hang_at_removal;
 	restart_with_disk(1, 1);
-	SIM_AWAIT(roster_voters(&host_rsm(0)->disk.roster) == 2, RECOVERY_MS);
+	SIM_AWAIT(roster_voters(&host_rsm(0)->disk->roster) == 2, RECOVERY_MS);
 
 	assume_receipts_of_replica_2();
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
@@ -1221,7 +1221,7 @@ SIM_SCENARIO(replica, small_store_waits_for_its_disk)
 	bed_start(2, voters);
 	writes(2);
 	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
-	first = host_rsm(0)->disk.disk_id;
+	first = host_rsm(0)->disk->disk_id;
 	restart_with_disk(0, 1);
 	expect_wait_for_disk(0, first);
 	expect_wait("force s n1");
@@ -1342,7 +1342,7 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	SIM_AWAIT(host_rsm(0) && host_rsm(0)->phase == CATCHING_UP, 5000);
 
 	/* The commit index may lag, and the entries that the store has must not be copied. */
-	host_rsm(0)->disk.commit_index = index - 2;
+	host_rsm(0)->disk->commit_index = index - 2;
 
 	SIM_AWAIT(host_rsm(0)->install, 5000);
 	sim_break(P(0), SIM_AT_SYNC | SIM_AT_SYNCED, 1 + sim_random(30));
@@ -1414,14 +1414,14 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 	bed_start(3, 3);
 	writes(1);
 	sim_kill(P(2));
-	term = host_rsm(0)->disk.term;
+	term = host_rsm(0)->disk->term;
 	sim_node(1)->sync_min_ms = 9000;
 	slow_writes(3);
 
 	sim_pause(P(1));
 	sim_run((EVICT_TICKS + 10) * TICK_MS);
 	SIM_CHECK(host_rsm(0)->npeers == 2);
-	SIM_CHECK(host_rsm(0)->disk.term == term);
+	SIM_CHECK(host_rsm(0)->disk->term == term);
 }
 
 /* The program needs longer for save and load than any timeout allows. */

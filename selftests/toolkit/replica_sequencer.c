@@ -46,7 +46,7 @@ static struct peer *peer_at(int observer, int i)
 
 static uint64_t term_counter(int i)
 {
-	return host_rsm(i)->disk.term >> TERM_COUNTER_SHIFT;
+	return host_rsm(i)->disk->term >> TERM_COUNTER_SHIFT;
 }
 
 static void write_for(uint64_t ms)
@@ -76,7 +76,7 @@ static void finish_without_transfers(void)
 	bed_finish();
 	for (i = 0; i < bed->hosts; i++)
 		SIM_CHECK(!rsm_received(host_rsm(i)) &&
-			  !host_rsm(i)->stamp.record.count);
+			  !host_rsm(i)->storage.stamp.record.count);
 }
 
 /* ---- R4 ---- */
@@ -247,10 +247,10 @@ static struct attempt new_attempt(uint64_t client)
 		.client = client,
 		.id = new_write(),
 		.number = 1,
-		.since = r->disk.index,
+		.since = r->disk->index,
 		.seen = { .store = rsm_store(r),
-			  .term = r->disk.term,
-			  .index = r->disk.index },
+			  .term = r->disk->term,
+			  .index = r->disk->index },
 	};
 }
 
@@ -270,7 +270,7 @@ static void send_attempt(struct kit_sock *sock, struct attempt attempt)
 	struct wbuf b = {};
 
 	put_num(&b, STORE_WRITE, 1);
-	put_num(&b, store_version_number(r->disk.version), 4);
+	put_num(&b, store_version_number(r->disk->version), 4);
 	put_num(&b, attempt.number > 1 ? STORE_RETRY : 0, 1);
 	put_num(&b, attempt.client, 8);
 	put_num(&b, 1, 8); /* the call */
@@ -339,7 +339,7 @@ static void overtake_across_fence_main(struct sim_proc *p)
 	sim_run(100);
 
 	/* The client may have seen any entry that precedes the fence. */
-	first.seen.index = r->disk.index;
+	first.seen.index = r->disk->index;
 	send_foreign_retries(sock);
 	send_attempt(sock, first);
 	while (kit_backlog(sock, &r->stream.sequencer))

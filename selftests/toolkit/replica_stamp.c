@@ -206,7 +206,7 @@ SIM_SCENARIO(stamp, power_fails_in_a_commit)
 		sim_run(IDLE_MS);
 		for (int i = 0; i < bed->hosts; i++)
 			SIM_CHECK(H(i)->serves &&
-				  !host_rsm(i)->stamp.record.count);
+				  !host_rsm(i)->storage.stamp.record.count);
 	}
 }
 
@@ -235,7 +235,7 @@ SIM_SCENARIO(stamp, database_is_ahead)
 
 	host_start(0);
 	expect_lost_commits(0);
-	SIM_CHECK(host_rsm(0)->stamp.index == revealed);
+	SIM_CHECK(host_rsm(0)->storage.stamp.index == revealed);
 }
 
 /* The database has the write, but the reply must wait until the stamp has it too. */
@@ -260,11 +260,11 @@ SIM_SCENARIO(stamp, one_write_for_each_entry)
 	uint64_t serial;
 
 	start_idle(1);
-	serial = host_rsm(0)->stamp.serial;
+	serial = host_rsm(0)->storage.stamp.serial;
 	writes(1);
 	SIM_CHECK(!await(start_read(RECOVERY_MS)));
 	sim_run(IDLE_MS);
-	SIM_CHECK(host_rsm(0)->stamp.serial == serial + 1);
+	SIM_CHECK(host_rsm(0)->storage.stamp.serial == serial + 1);
 }
 
 /* Only replica 0 is intact. The store waits, and the command that it names revives it. */

@@ -138,7 +138,7 @@ SIM_SCENARIO(space, quota)
 	depot_await(3);
 	SIM_CHECK(depot_call(DEPOT_ADD, 1) == -ENOSPC);
 	for (i = 0; i < DEPOT_HOSTS; i++)
-		SIM_CHECK(H(i)->rsm->disk.quota == 10 * ITEM);
+		SIM_CHECK(H(i)->rsm->disk->quota == 10 * ITEM);
 
 	depot_set_quota(11 * ITEM);
 	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
@@ -292,7 +292,7 @@ SIM_SCENARIO(space, rejected_call_stays_rejected)
 	depot_await(2);
 	depot_check_equal();
 	SIM_CHECK(!depot_read()->bytes);
-	SIM_CHECK(!H(2)->rsm->stamp.record.count);
+	SIM_CHECK(!H(2)->rsm->storage.stamp.record.count);
 }
 
 /* The call that has filled the store is repeated, because its replies were lost. */
@@ -397,7 +397,7 @@ SIM_SCENARIO(space, one_disk_is_full)
 	uint64_t disk_id;
 
 	depot_start(DISK, 1);
-	disk_id = H(0)->rsm->disk.disk_id;
+	disk_id = H(0)->rsm->disk->disk_id;
 	fill_disk(0);
 	for (int i = 0; i < 20; i++)
 		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
@@ -411,8 +411,8 @@ SIM_SCENARIO(space, one_disk_is_full)
 	/* The same process comes back, with the same disk. */
 	free_disks();
 	depot_check_equal();
-	SIM_CHECK(H(0)->proc->starts == 1 && !H(0)->rsm->stamp.record.count);
-	SIM_CHECK(H(0)->rsm->disk.disk_id == disk_id);
+	SIM_CHECK(H(0)->proc->starts == 1 && !H(0)->rsm->storage.stamp.record.count);
+	SIM_CHECK(H(0)->rsm->disk->disk_id == disk_id);
 }
 
 /* Full disks have lost nothing, and are no reason to force the store. */
@@ -457,7 +457,7 @@ SIM_SCENARIO(space, full_disk_fails_and_is_corrupt)
 	node->disk_fault = 0;
 
 	depot_await(2);
-	SIM_CHECK(H(2)->rsm->stamp.record.count == 1);
+	SIM_CHECK(H(2)->rsm->storage.stamp.record.count == 1);
 }
 
 /* Space on a spare would not bring the majority back. */

@@ -138,7 +138,7 @@ SIM_SCENARIO(space, kv_results_are_limited)
 	sim_resume(kvt_store.proc[1]);
 	sim_resume(kvt_store.proc[2]);
 
-	SIM_CHECK(!SIM_UNTIL(log_size(r) > 400 * KB, 5000));
+	SIM_CHECK(!SIM_UNTIL(log_size(&r->storage) > 400 * KB, 5000));
 	SIM_CHECK(!KVT(c, DEL("a")).error);
 }
 

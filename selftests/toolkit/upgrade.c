@@ -164,7 +164,7 @@ SIM_SCENARIO(upgrade, waits_for_space)
 	/* Leave room for the database, its write-ahead log and the reserve, but no copy. */
 	for (i = 0; i < 3; i++)
 		sim_file_resize(sim_node(i), "/other",
-				(4 << 20) - H(i)->rsm->volume.used - (850 << 10));
+				(4 << 20) - H(i)->rsm->storage.volume.used - (850 << 10));
 	for (i = 0; i < 3; i++) {
 		depot_run(i, 2);
 		depot_await(i);

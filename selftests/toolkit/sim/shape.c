@@ -37,9 +37,9 @@ void shape_check(const struct kit_sock_config *config, const void *owner,
 	s = &samples[(r->stream.term + r->stream.position) % SAMPLES];
 	if (s->term != r->stream.term || s->position != r->stream.position)
 		*s = (struct sample){ r->stream.term, r->stream.position,
-				      r->disk.index };
+				      r->disk->index };
 
-	if (s->index != r->disk.index)
+	if (s->index != r->disk->index)
 		sim_fail("after record %lu, the log of %s ends at %lu, and another at %lu",
-			 s->position, r->name, r->disk.index, s->index);
+			 s->position, r->name, r->disk->index, s->index);
 }

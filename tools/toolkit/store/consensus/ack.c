@@ -69,20 +69,20 @@ static int put_ack(struct rsm *r, struct wbuf *b)
 	uint64_t commit_hash;
 	int err;
 
-	err = log_hash(r, r->disk.commit_index, &commit_hash);
+	err = log_hash(&r->storage, r->disk->commit_index, &commit_hash);
 	if (err)
 		return err;
 
 	rsm_message(r, b, STORE_ACK);
-	put_num(b, r->disk.disk_id, 8);
-	put_num(b, r->disk.term, 8);
-	put_num(b, r->disk.index, 8);
-	put_num(b, r->disk.hash, 8);
-	put_num(b, r->disk.commit_index, 8);
+	put_num(b, r->disk->disk_id, 8);
+	put_num(b, r->disk->term, 8);
+	put_num(b, r->disk->index, 8);
+	put_num(b, r->disk->hash, 8);
+	put_num(b, r->disk->commit_index, 8);
 	put_num(b, commit_hash, 8);
 	put_num(b, r->poll_ticks > 0, 1);
-	put_num(b, r->scrub.demand == SCRUB_PASSED, 1);
-	damage_record_put(b, r);
+	put_num(b, r->storage.scrub.demand == SCRUB_PASSED, 1);
+	damage_record_put(b, &r->storage);
 	return 0;
 }
 
@@ -126,19 +126,19 @@ static int send_ack_to_all(struct rsm *r)
 	struct peer *self = &r->peers[r->rank];
 	int err = 0;
 
-	if (r->volume.measured != r->disk.index)
-		err = volume_measure(r);
+	if (r->storage.volume.measured != r->disk->index)
+		err = volume_measure(&r->storage);
 	if (!err)
 		err = send_ack(r, true);
 
 	self->serving = true;
-	self->disk_id = r->disk.disk_id;
-	self->scrubbed = r->scrub.demand == SCRUB_PASSED;
-	self->record = r->stamp.record;
+	self->disk_id = r->disk->disk_id;
+	self->scrubbed = r->storage.scrub.demand == SCRUB_PASSED;
+	self->record = r->storage.stamp.record;
 	self->newest = rsm_offered_version(r);
-	self->capacity = r->volume.capacity;
+	self->capacity = r->storage.volume.capacity;
 
-	r->acked = r->disk.index;
+	r->acked = r->disk->index;
 	r->must_ack = false;
 	r->must_announce = false;
 	r->dirty = true;
@@ -149,10 +149,10 @@ static int send_ack_to_all(struct rsm *r)
 static int acknowledge(struct rsm *r)
 {
 	struct peer *self = &r->peers[r->rank];
-	bool has_committed = self->match_index != r->disk.index;
+	bool has_committed = self->match_index != r->disk->index;
 
-	self->acked = r->disk.index;
-	self->match_index = r->disk.index;
+	self->acked = r->disk->index;
+	self->match_index = r->disk->index;
 	if (r->must_ack)
 		return send_ack_to_all(r);
 	if (!has_committed)
@@ -175,7 +175,7 @@ static int compare_state(struct rsm *r, struct peer *p, uint64_t index,
 	uint64_t own_hash;
 	int err;
 
-	err = log_hash(r, index, &own_hash);
+	err = log_hash(&r->storage, index, &own_hash);
 	if (err || !own_hash)
 		return err;
 
@@ -190,14 +190,14 @@ int ack_learn_commit_index(struct rsm *r, uint64_t index, uint64_t hash)
 	uint64_t own_hash;
 	int err;
 
-	if (index <= r->disk.commit_index || !hash)
+	if (index <= r->disk->commit_index || !hash)
 		return 0;
-	err = log_hash(r, index, &own_hash);
+	err = log_hash(&r->storage, index, &own_hash);
 	if (err || !own_hash)
 		return err;
 
 	if (hash == own_hash) {
-		r->disk.commit_index = index;
+		r->disk->commit_index = index;
 		return 0;
 	}
 
@@ -210,7 +210,7 @@ static int check_claim(struct rsm *r, struct peer *p, struct claim *claim)
 	struct claim checked = *claim;
 	int err;
 
-	if (!claim->index || claim->index > r->disk.index)
+	if (!claim->index || claim->index > r->disk->index)
 		return 0;
 	*claim = (struct claim){};
 	r->dirty = true;
@@ -265,7 +265,7 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 		damage_hear_ack(r);
 
 	/* Only an ACK of the open term says that the sender has our entries (R9). */
-	if (r->phase != SERVING || term != r->disk.term)
+	if (r->phase != SERVING || term != r->disk->term)
 		return 0;
 
 	/* The sender may have ignored all ACKs until now, or may wait for one. */
@@ -293,8 +293,8 @@ static bool all_names_serve(const struct rsm *r)
 	const struct peer *p;
 	int i;
 
-	for (i = 0; i < r->disk.roster.size; i++) {
-		p = roster_peer(r, r->disk.roster.name[i]);
+	for (i = 0; i < r->disk->roster.size; i++) {
+		p = roster_peer(r, r->disk->roster.name[i]);
 		if (!p || !p->serving)
 			return false;
 	}
@@ -319,7 +319,7 @@ static int count_matches(const uint64_t *matches, int n, uint64_t index)
  */
 static void advance_commit_index(struct rsm *r)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	int i, needed = roster_quorum(roster);
 	uint64_t matches[GSOCK_REPLICAS_MAX];
 	const struct peer *p;
@@ -328,7 +328,7 @@ static void advance_commit_index(struct rsm *r)
 	 * Until all founders have a term, the store could be founded again (R6). Any disk
 	 * with a term prevents that, so a founder may have lost its first one.
 	 */
-	if (!r->disk.commit_index && !all_names_serve(r))
+	if (!r->disk->commit_index && !all_names_serve(r))
 		return;
 
 	for (i = 0; i < roster->size; i++) {
@@ -337,18 +337,18 @@ static void advance_commit_index(struct rsm *r)
 	}
 
 	for (i = 0; i < roster->size; i++)
-		if (matches[i] > r->disk.commit_index &&
+		if (matches[i] > r->disk->commit_index &&
 		    count_matches(matches, roster->size, matches[i]) >= needed)
-			r->disk.commit_index = matches[i];
+			r->disk->commit_index = matches[i];
 }
 
 /* Pass a new commit index to the state machine, and try the polls that wait for it. */
 static int report_commit_index(struct rsm *r)
 {
-	if (r->reported >= r->disk.commit_index)
+	if (r->reported >= r->disk->commit_index)
 		return 0;
 
-	r->reported = r->disk.commit_index;
+	r->reported = r->disk->commit_index;
 	if (r->ops->durable)
 		r->ops->durable(r->arg, r->reported);
 	return polls_retry(r);
@@ -357,11 +357,11 @@ static int report_commit_index(struct rsm *r)
 /* Write the commit index to the disk with the commit of this batch. */
 static int save_commit_index(struct rsm *r)
 {
-	int err = log_begin(r);
+	int err = log_begin(&r->storage);
 
 	if (err)
 		return err;
-	return log_save(r);
+	return log_save(&r->storage);
 }
 
 /* Move the vote of a name to the disk with which its replica now serves (R11). */
@@ -384,7 +384,7 @@ static int propose_replacement(struct rsm *r)
 /* Return whether each replica of the roster runs, and each member serves. */
 static bool all_replicas_serve(const struct rsm *r)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	const struct peer *p;
 	int i;
 
@@ -406,7 +406,7 @@ static bool copy_fits_everywhere(const struct rsm *r)
 	const struct peer *p;
 
 	for_each_peer(p, r)
-		if (!volume_copy_fits(r, p->capacity))
+		if (!volume_copy_fits(&r->storage, p->capacity))
 			return false;
 	return true;
 }
@@ -417,7 +417,7 @@ static int propose_version(struct rsm *r)
 	struct store_version target = version_common(r);
 	uint32_t number = htobe32(store_version_number(target));
 
-	if (store_version_within(target, r->disk.version) || r->upgrading)
+	if (store_version_within(target, r->disk->version) || r->upgrading)
 		return 0;
 	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
 		return 0;
@@ -431,18 +431,18 @@ static int propose_version(struct rsm *r)
 /* Return the index at which the log should begin because of its number of entries. */
 static uint64_t first_to_retain(const struct rsm *r)
 {
-	uint64_t entries = r->disk.index + 1 - r->first;
+	uint64_t entries = r->disk->index + 1 - r->storage.first;
 	uint64_t count;
 
 	count = MIN(entries, r->retain) / COMPACT_DIVISOR + 1;
 	count = MIN(MAX(count, COMPACT_MIN), COMPACT_MAX);
 	if (entries < r->retain || entries - r->retain < count)
-		return r->first;
-	if (r->first + count > r->disk.commit_index)
-		return r->first;
+		return r->storage.first;
+	if (r->storage.first + count > r->disk->commit_index)
+		return r->storage.first;
 
 	/* Catch up if the entries have come faster than they were deleted. */
-	return r->first + entries - r->retain;
+	return r->storage.first + entries - r->retain;
 }
 
 /*
@@ -453,7 +453,8 @@ static uint64_t first_to_retain(const struct rsm *r)
 static int propose_compaction(struct rsm *r)
 {
 	/* Only durable entries are deleted. */
-	uint64_t limit = MIN(r->first + COMPACT_MAX, r->disk.commit_index);
+	uint64_t limit =
+		MIN(r->storage.first + COMPACT_MAX, r->disk->commit_index);
 	uint64_t first, needed;
 	int err;
 
@@ -466,7 +467,7 @@ static int propose_compaction(struct rsm *r)
 	if (err)
 		return err;
 	first = MAX(first, MIN(first_to_retain(r), needed));
-	if (first <= r->first)
+	if (first <= r->storage.first)
 		return 0;
 
 	r->compacting = true;
@@ -511,7 +512,7 @@ int ack_settle(struct rsm *r)
 	 * The replies of a new store count only once a commit index is on the
 	 * disk (R6), so the first one does not wait for the next tick.
 	 */
-	if (!r->saved_commit_index && r->disk.commit_index) {
+	if (!r->storage.saved_commit_index && r->disk->commit_index) {
 		err = save_commit_index(r);
 		if (err)
 			return err;
@@ -539,7 +540,7 @@ static void count_silence(struct rsm *r)
 {
 	/* It is better to wait for a slow replica than to lose the majority. */
 	bool may_evict = rsm_sequencer(r) &&
-			 roster_quorum_live(r, &r->disk.roster);
+			 roster_quorum_live(r, &r->disk->roster);
 	struct peer *p;
 
 	for_each_peer(p, r) {
@@ -578,7 +579,7 @@ int ack_tick(struct rsm *r)
 	if (r->poll_ticks)
 		r->poll_ticks--;
 
-	if (r->saved_commit_index == r->disk.commit_index)
+	if (r->storage.saved_commit_index == r->disk->commit_index)
 		return 0;
 	return save_commit_index(r);
 }

@@ -35,7 +35,6 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/rsm.h"
@@ -64,7 +63,8 @@ static enum damage_kind kind_of(const struct rsm *r, int err)
 		return DAMAGE_NONE;
 	if (err == -EUCLEAN)
 		return r->damage.outvoted ? DAMAGE_OUTVOTED : DAMAGE_CORRUPT;
-	if (err == -EIO && (db_write_failed(&r->db) || r->stamp_failed))
+	if (err == -EIO &&
+	    (db_write_failed(&r->storage.db) || r->storage.stamp_failed))
 		return DAMAGE_FAILING;
 	if (err == -ENOSPC)
 		return DAMAGE_FULL;
@@ -117,12 +117,12 @@ static void wait_for_room(struct rsm *r)
 		db_warn("%s/" DB_FILE
 			": the disk is full: free some space. The "
 			"replica does not vote until then",
-			r->dir);
+			r->storage.dir);
 	d->was_full = true;
 
-	volume_release_reserve(r);
+	volume_release_reserve(&r->storage);
 	machine_close(r);
-	saved_free_space(r);
+	saved_free_space(&r->storage);
 	r->phase = DAMAGED;
 }
 
@@ -145,12 +145,12 @@ void damage_enter(struct rsm *r, int err)
 		d->cause);
 
 	/* A restart finds the same damage again. If the write fails, only the count is lost. */
-	if (!r->stamp.damaged) {
-		r->stamp.damaged = d->kind;
-		r->stamp.record.count++;
-		r->stamp.record.time = kit_wall_us() / US_PER_S;
-		if (r->stamp_fd >= 0)
-			stamp_write(r);
+	if (!r->storage.stamp.damaged) {
+		r->storage.stamp.damaged = d->kind;
+		r->storage.stamp.record.count++;
+		r->storage.stamp.record.time = kit_wall_us() / US_PER_S;
+		if (r->storage.stamp_fd >= 0)
+			stamp_write(&r->storage);
 	}
 
 	machine_close(r);
@@ -173,12 +173,12 @@ int damage_report(struct rsm *r)
 	int err = 0;
 
 	rsm_message(r, &b, STORE_DAMAGED);
-	put_num(&b, r->stamp.disk_id, 8);
-	put_num(&b, r->stamp.term, 8);
-	put_num(&b, r->stamp.index, 8);
+	put_num(&b, r->storage.stamp.disk_id, 8);
+	put_num(&b, r->storage.stamp.term, 8);
+	put_num(&b, r->storage.stamp.index, 8);
 	put_num(&b, wants_refill(&r->damage), 1);
 	put_num(&b, r->damage.kind == DAMAGE_FULL, 1);
-	damage_record_put(&b, r);
+	damage_record_put(&b, &r->storage);
 	put_text(&b, r->damage.cause);
 
 	/* Reports must not pile up at a replica that hangs. */
@@ -249,7 +249,7 @@ static bool should_reopen(struct rsm *r)
 	if (d->kind == DAMAGE_CORRUPT)
 		return d->ticks > SILENT_TICKS;
 	if (d->kind == DAMAGE_FULL)
-		return volume_has_room(r);
+		return volume_has_room(&r->storage);
 	return d->kind == DAMAGE_FAILING;
 }
 
@@ -286,7 +286,7 @@ static int move_aside(struct rsm *r, bool unique)
 	/* After a crash in between, the stamp makes the replica damaged again. */
 	static const char *const files[] = { DB_FILE "-wal", DB_FILE,
 					     STAMP_FILE };
-	const struct stamp *stamp = &r->stamp;
+	const struct stamp *stamp = &r->storage.stamp;
 	char name[DB_NAME_MAX + 1];
 	size_t i;
 	int err;
@@ -301,15 +301,15 @@ static int move_aside(struct rsm *r, bool unique)
 			 DAMAGED_PREFIX "%016" PRIx64 "-%" PRIu64,
 			 stamp->disk_id, stamp->record.count);
 
-	err = saved_remove_earlier(r, DAMAGED_PREFIX, name);
+	err = saved_remove_earlier(&r->storage, DAMAGED_PREFIX, name);
 	for (i = 0; !err && i < sizeof(files) / sizeof(*files); i++)
-		err = db_move_aside(r->loop, r->dir, files[i], name);
+		err = db_move_aside(r->loop, r->storage.dir, files[i], name);
 	if (err)
 		return err;
 
 	db_warn("replica %s of store %s has moved its damaged files to %s/%s, "
 		"and is being refilled. %s",
-		r->name, r->store, r->dir, name,
+		r->name, r->store, r->storage.dir, name,
 		unique ? "They may have entries that the store lacks. Unless a "
 			 "disk was rolled back, these were never acknowledged, "
 			 "and the files can be deleted" :
@@ -327,21 +327,21 @@ int damage_take_release(struct rsm *r, struct rbuf msg)
 
 	if (!rbuf_done(&msg) || r->phase != DAMAGED)
 		return 0;
-	if (strcmp(name, r->name) || disk_id != r->stamp.disk_id ||
+	if (strcmp(name, r->name) || disk_id != r->storage.stamp.disk_id ||
 	    !wants_refill(&r->damage))
 		return 0;
 
 	/* The disk of another store is not given up (R6), nor is one that was fenced (R8). */
-	if (r->stamp.id && r->stamp.id != id)
+	if (r->storage.stamp.id && r->storage.stamp.id != id)
 		return kit_fail(r->loop, -ESTALE,
 				"%s is damaged, and the running store %s was "
 				"forced or created without it: move the "
 				"directory away, and keep it, since it may "
 				"have the only copy of some writes",
-				r->dir, r->store);
+				r->storage.dir, r->store);
 
 	/* Without a stamp, nothing shows that the store has all entries of these files. */
-	err = move_aside(r, unique || !r->stamp.disk_id);
+	err = move_aside(r, unique || !r->storage.stamp.disk_id);
 	if (err)
 		return try_later(r, err);
 
@@ -360,7 +360,7 @@ void damage_hear_ack(struct rsm *r)
 void damage_view(struct rsm *r)
 {
 	if (r->phase != DAMAGED)
-		scrub_demand(r, rsm_hears_of_damage(r));
+		scrub_demand(&r->storage, rsm_hears_of_damage(r));
 }
 
 /* A scrub that has ended before new damage was reported proves too little. */
@@ -368,8 +368,8 @@ static void forget_verification(struct rsm *r)
 {
 	struct peer *p;
 
-	if (r->scrub.demand == SCRUB_PASSED)
-		scrub_demand(r, false);
+	if (r->storage.scrub.demand == SCRUB_PASSED)
+		scrub_demand(&r->storage, false);
 	for_each_peer(p, r)
 		p->scrubbed = false;
 }
@@ -407,7 +407,7 @@ int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg)
 /* Return whether a majority has scrubbed its disks since it has learned of damage. */
 static bool majority_is_verified(const struct rsm *r)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	const struct peer *p;
 	int i, verified = 0;
 
@@ -422,7 +422,7 @@ static bool majority_is_verified(const struct rsm *r)
 /* Return the position whose disk may be that of the damaged @p, or -1. */
 static int listed_position(const struct rsm *r, const struct peer *p)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	int position = roster_find(roster, p->name);
 
 	if (position < 0 || !roster->disk_id[position])
@@ -441,15 +441,15 @@ static int release(struct rsm *r, struct peer *p)
 	bool included;
 	int err;
 
-	err = log_past_term(r, p->disk.index, &term);
+	err = log_past_term(&r->storage, p->disk.index, &term);
 	if (err)
 		return err;
-	included = p->disk.index <= r->disk.index && term == p->disk.term;
+	included = p->disk.index <= r->disk->index && term == p->disk.term;
 
 	rsm_message(r, &b, STORE_RELEASE);
 	put_text(&b, p->name);
 	put_num(&b, p->disk_id, 8);
-	put_num(&b, r->disk.id, 8);
+	put_num(&b, r->disk->id, 8);
 	put_num(&b, !included, 1);
 
 	/* If this message has no effect, the next report asks again. */
@@ -461,7 +461,7 @@ static int release(struct rsm *r, struct peer *p)
 
 static int propose_removal(struct rsm *r, int position)
 {
-	struct roster next = r->disk.roster;
+	struct roster next = r->disk->roster;
 	bool has_vacancy = roster_voters(&next) < next.size;
 
 	/* A damaged disk still has most of the data, so give up only one at a time. */

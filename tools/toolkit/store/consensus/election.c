@@ -264,14 +264,14 @@ static int save_vote(struct rsm *r, uint64_t term)
 	uint64_t began_at = kit_now(r->loop);
 	int err;
 
-	r->disk.current_term = term;
-	err = log_begin(r);
+	r->disk->current_term = term;
+	err = log_begin(&r->storage);
 	if (err)
 		return err;
-	err = log_save(r);
+	err = log_save(&r->storage);
 	if (err)
 		return err;
-	err = log_commit(r);
+	err = log_commit(&r->storage);
 
 	r->election.commit_ms = kit_now(r->loop) - began_at;
 	return err;
@@ -286,7 +286,7 @@ static bool is_acceptable(const struct rsm *r, const struct peer *p)
 		return false;
 
 	/* A disk votes at most once in each term, and so for one candidate (R4). */
-	if (term <= r->disk.current_term || term <= r->election.ballot.term)
+	if (term <= r->disk->current_term || term <= r->election.ballot.term)
 		return false;
 
 	if (must_hear_all(r) &&
@@ -294,9 +294,9 @@ static bool is_acceptable(const struct rsm *r, const struct peer *p)
 		return false;
 
 	/* A new store also needs the support of the members that get no vote in it (R6). */
-	if (!p->disk.term && !r->disk.term)
+	if (!p->disk.term && !r->disk->term)
 		return true;
-	return may_vote(&p->disk, r->name, &r->disk);
+	return may_vote(&p->disk, r->name, r->disk);
 }
 
 /* Support the highest ballot that is acceptable, if there is one. */
@@ -314,7 +314,7 @@ static int grant_vote(struct rsm *r)
 	if (!chosen)
 		return 0;
 
-	if (may_vote(&chosen->disk, r->name, &r->disk)) {
+	if (may_vote(&chosen->disk, r->name, r->disk)) {
 		err = save_vote(r, chosen->ballot.term);
 		if (err)
 			return err;
@@ -394,7 +394,7 @@ static int stand(struct rsm *r)
 	if (stands(r) && ballot->term > above)
 		return 0;
 
-	above = MAX(above, MAX(r->disk.current_term, ballot->term));
+	above = MAX(above, MAX(r->disk->current_term, ballot->term));
 	ballot->term = term_after(above, kit_random(r->loop));
 	ballot->candidate = rsm_self(r)->addr;
 	return term_send_vote(r, NULL);
@@ -413,7 +413,7 @@ static int win(struct rsm *r)
 	 */
 	if (rsm_self(r)->disk.current_term == term)
 		return term_begin(r);
-	if (r->disk.current_term >= term)
+	if (r->disk->current_term >= term)
 		return 0;
 
 	err = save_vote(r, term);
@@ -432,7 +432,7 @@ int election_step(struct rsm *r)
 	err = grant_vote(r);
 	if (err)
 		return err;
-	if (stands(r) && has_majority(r, &r->disk, &r->election.ballot))
+	if (stands(r) && has_majority(r, r->disk, &r->election.ballot))
 		return win(r);
 
 	due = find_leading_candidate(r);

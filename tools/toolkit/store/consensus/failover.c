@@ -126,7 +126,7 @@ static uint64_t work_ahead_ms(const struct rsm *r, uint64_t *since_ms)
 static bool is_voter(const struct rsm *r, const struct peer *p)
 {
 	return !p->damaged &&
-	       roster_lists(&r->disk.roster, p->name, p->disk_id);
+	       roster_lists(&r->disk->roster, p->name, p->disk_id);
 }
 
 /* Return whether @suspect is much slower than this replica and a majority without it. */
@@ -142,7 +142,7 @@ static bool responds_slowly(const struct rsm *r, const struct peer *suspect)
 	for_each_peer(p, r)
 		if (is_voter(r, p) && SLOW_FACTOR * peer_response_ms(r, p) < ms)
 			faster++;
-	return faster >= roster_quorum(&r->disk.roster);
+	return faster >= roster_quorum(&r->disk->roster);
 }
 
 /* Return whether @ms is far beyond any recent response of a majority, and so is no jitter. */
@@ -155,7 +155,7 @@ static bool stands_out(const struct rsm *r, uint64_t ms)
 		if (is_voter(r, p) &&
 		    SLOW_FACTOR * worst_response_ms(r, p) < ms)
 			steadier++;
-	return steadier >= roster_quorum(&r->disk.roster);
+	return steadier >= roster_quorum(&r->disk->roster);
 }
 
 static bool is_severe(const struct rsm *r, const struct peer *p)
@@ -249,7 +249,7 @@ static bool flaps(const struct rsm *r, const struct peer *suspect)
 		if (is_voter(r, p) &&
 		    SLOW_FACTOR * p->timing.stall_history < history)
 			steadier++;
-	return steadier >= roster_quorum(&r->disk.roster);
+	return steadier >= roster_quorum(&r->disk->roster);
 }
 
 unsigned int failover_slow_ranks(const struct rsm *r)
@@ -349,7 +349,7 @@ static int count_suspicions(struct rsm *r)
 		if (is_voter(r, p) &&
 		    (p == rsm_self(r) || p->timing.suspected_term == term))
 			count++;
-	if (count < roster_quorum(&r->disk.roster))
+	if (count < roster_quorum(&r->disk->roster))
 		return 0;
 
 	warn_of_failover(r);
@@ -401,7 +401,7 @@ static int send_timing(struct rsm *r, const struct peer *p,
 	int err;
 
 	rsm_message(r, &b, type);
-	put_num(&b, r->disk.disk_id, 8);
+	put_num(&b, r->disk->disk_id, 8);
 	put_num(&b, suspected_term(r), 8);
 	put_num(&b, MIN(lag_commit_ms(r), UINT32_MAX), 4);
 	put_num(&b, MIN(work_ms, UINT32_MAX), 4);

@@ -114,7 +114,7 @@ static int begin_snapshot(struct rsm *r, struct peer *p)
 	struct wbuf summary = {};
 	int err;
 
-	p->feed.index = r->disk.index;
+	p->feed.index = r->disk->index;
 
 	err = snapshot_start(r, p, &summary);
 	if (!err)
@@ -163,7 +163,7 @@ static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
 {
 	struct rbuf data = db_blob(row, sqlite3_column_count(row) - 1);
 	uint64_t index = sqlite3_column_int64(row, LOG_INDEX);
-	uint64_t commit_index = MIN(index, r->disk.commit_index);
+	uint64_t commit_index = MIN(index, r->disk->commit_index);
 	uint64_t hash = sqlite3_column_int64(row, LOG_HASH);
 	struct wbuf *b = message_for(r, p);
 	int column, err;
@@ -171,9 +171,9 @@ static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
 	if (data.failed)
 		return rsm_nomem(r);
 	/* Damage must not spread (R17). */
-	err = log_verify_entry(&r->db, row);
+	err = log_verify_entry(&r->storage.db, row);
 	if (!err && commit_index != index)
-		err = log_hash(r, commit_index, &hash);
+		err = log_hash(&r->storage, commit_index, &hash);
 	if (!err)
 		err = begin_record(r, p, RECORD_ENTRY, 0,
 				   8 * (2 + LOG_HASH) + data.len);
@@ -200,33 +200,33 @@ static int go_live(struct rsm *r, struct peer *p)
 	p->feed.next = TAILQ_FIRST(&s->queue);
 
 	err = begin_record(r, p, RECORD_START, r->stream.position, 2 * 8);
-	put_num(message_for(r, p), r->disk.index, 8);
+	put_num(message_for(r, p), r->disk->index, 8);
 	put_num(message_for(r, p), s->last, 8);
 	return err;
 }
 
 static int send_log(struct rsm *r, struct peer *p)
 {
-	sqlite3_stmt *row = r->sql[SQL_FEED];
+	sqlite3_stmt *row = r->storage.sql[SQL_FEED];
 	struct feed *feed = &p->feed;
 	int ret;
 
-	if (feed->index < r->first) {
+	if (feed->index < r->storage.first) {
 		feed->state = FEED_SNAPSHOT;
 		return 0;
 	}
 	if (!window_is_open(feed))
 		return 0;
 
-	ret = db_step(&r->db, row, "n", feed->index);
+	ret = db_step(&r->storage.db, row, "n", feed->index);
 	while (ret > 0) {
 		ret = put_entry(r, p, row);
 		if (!ret && window_is_open(feed))
-			ret = db_step(&r->db, row, "");
+			ret = db_step(&r->storage.db, row, "");
 	}
 	sqlite3_reset(row);
 
-	if (ret || feed->index != r->disk.index)
+	if (ret || feed->index != r->disk->index)
 		return ret;
 	return go_live(r, p);
 }
@@ -277,7 +277,7 @@ void feed_retire(struct rsm *r, const struct stream_record *record)
 		p->feed.state = FEED_LOG;
 		p->feed.deferred = false;
 		p->feed.next = NULL;
-		p->feed.index = r->disk.index;
+		p->feed.index = r->disk->index;
 	}
 }
 
@@ -287,7 +287,7 @@ void feed_retire(struct rsm *r, const struct stream_record *record)
 static bool is_live_voter(const struct rsm *r, const struct peer *p)
 {
 	return p->feed.state == FEED_LIVE &&
-	       roster_lists(&r->disk.roster, p->name, p->disk_id);
+	       roster_lists(&r->disk->roster, p->name, p->disk_id);
 }
 
 static bool responds_much_later(const struct rsm *r, const struct peer *a,
@@ -308,7 +308,7 @@ static bool is_faster(const struct rsm *r, const struct peer *a,
 
 void feed_defer_surplus(struct rsm *r)
 {
-	int needed = roster_quorum(&r->disk.roster) - 1;
+	int needed = roster_quorum(&r->disk->roster) - 1;
 	struct peer *p, *other;
 	int faster;
 
@@ -406,7 +406,7 @@ static int admit(struct rsm *r, struct peer *p)
 	int err;
 
 	/* A follower executes a record before the sequencer does, so it may be ahead. */
-	while (same_term && feed->index > r->disk.index &&
+	while (same_term && feed->index > r->disk->index &&
 	       !TAILQ_EMPTY(&r->sequencer.queue)) {
 		err = sequencer_execute_next(r);
 		if (err)
@@ -414,7 +414,7 @@ static int admit(struct rsm *r, struct peer *p)
 	}
 
 	/* Logs that have an entry of the same term and index agree up to it (R23). */
-	err = log_term(r, feed->index, &term);
+	err = log_term(&r->storage, feed->index, &term);
 	if (err)
 		return err;
 	if (!term || term != feed->last_term)
@@ -491,7 +491,7 @@ void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg)
 
 uint64_t feed_first_needed(const struct rsm *r)
 {
-	uint64_t first = r->disk.index;
+	uint64_t first = r->disk->index;
 	const struct peer *p;
 
 	for_each_peer(p, r) {
@@ -501,7 +501,7 @@ uint64_t feed_first_needed(const struct rsm *r)
 
 		/* A joiner may continue from its disk, at any index. */
 		if (p->feed.state == FEED_NONE || p->feed.state == FEED_ASKED)
-			return r->first;
+			return r->storage.first;
 		first = MIN(first, p->feed.index);
 	}
 	return first;

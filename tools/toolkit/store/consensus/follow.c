@@ -40,22 +40,22 @@ int follow_start(struct rsm *r)
 	 * The disk is about to get entries of this term, and takes part in no earlier one.
 	 * An empty disk stays unused until it commits the current term with its snapshot.
 	 */
-	if (r->disk.term &&
-	    (r->disk.current_term != r->stream.term || r->disk.copied)) {
-		r->disk.current_term = r->stream.term;
-		r->disk.copied = false;
-		err = log_begin(r);
+	if (r->disk->term &&
+	    (r->disk->current_term != r->stream.term || r->disk->copied)) {
+		r->disk->current_term = r->stream.term;
+		r->disk->copied = false;
+		err = log_begin(&r->storage);
 		if (!err)
-			err = log_save(r);
+			err = log_save(&r->storage);
 		if (err)
 			return err;
 	}
 
 	rsm_message(r, &b, STORE_FOLLOW);
-	put_num(&b, r->disk.disk_id, 8);
+	put_num(&b, r->disk->disk_id, 8);
 	put_num(&b, r->stream.term, 8);
-	put_num(&b, r->disk.term, 8);
-	put_num(&b, r->disk.index, 8);
+	put_num(&b, r->disk->term, 8);
+	put_num(&b, r->disk->index, 8);
 	err = rsm_unicast(r, sequencer, &b);
 	free(b.data);
 	return err;
@@ -72,7 +72,7 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 	if (err)
 		return err;
 
-	err = log_begin(r);
+	err = log_begin(&r->storage);
 	if (err)
 		return err;
 	err = apply_entry(r, entry);
@@ -84,7 +84,7 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 /* Log the entry that a replica has proposed. */
 static int take_proposal(struct rsm *r, struct rbuf b)
 {
-	struct entry entry = { .term = r->disk.term };
+	struct entry entry = { .term = r->disk->term };
 	uint64_t commit_index = get_num(&b, 8);
 	uint64_t commit_hash = get_num(&b, 8);
 	int err;
@@ -130,20 +130,20 @@ static int take_entry(struct rsm *r, struct rbuf b)
 	entry.version = get_num(&b, 8);
 	entry.oversized = get_num(&b, 8);
 	entry.data = b;
-	if (b.failed || index != r->disk.index + 1 ||
-	    entry.term < r->disk.term || entry.term > r->stream.term)
+	if (b.failed || index != r->disk->index + 1 ||
+	    entry.term < r->disk->term || entry.term > r->stream.term)
 		return REJOIN;
 
 	r->stream.live = false;
 	r->dirty = true;
 	err = log_without_reply(r, &entry);
-	if (err || commit_index <= r->disk.commit_index)
+	if (err || commit_index <= r->disk->commit_index)
 		return err;
 
 	/* If the entries have led to another state here, the ACKs will settle it (R16). */
-	err = log_hash(r, commit_index, &own_hash);
+	err = log_hash(&r->storage, commit_index, &own_hash);
 	if (own_hash && own_hash == commit_hash)
-		r->disk.commit_index = commit_index;
+		r->disk->commit_index = commit_index;
 	return err;
 }
 
@@ -153,8 +153,8 @@ static int take_start(struct rsm *r, uint64_t position, struct rbuf b)
 	uint64_t index = get_num(&b, 8);
 	uint64_t last = get_num(&b, 8);
 
-	if (!rbuf_done(&b) || index != r->disk.index ||
-	    r->disk.term != r->stream.term)
+	if (!rbuf_done(&b) || index != r->disk->index ||
+	    r->disk->term != r->stream.term)
 		return REJOIN;
 
 	r->stream.live = true;

@@ -14,6 +14,7 @@
 #include "disk/log.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -68,16 +69,17 @@ static int empty_tables(struct rsm *r)
 	int err = 0;
 
 	/* Without the hook, SQLite need not visit each row. */
-	sums_track(r, false);
-	for (n = 0; !err && rsm_table(r, n); n++) {
-		sql = sqlite3_mprintf("DELETE FROM %s", rsm_table(r, n));
-		err = db_exec(&r->db, sql, "");
+	sums_track(&r->storage, false);
+	for (n = 0; !err && storage_table(&r->storage, n); n++) {
+		sql = sqlite3_mprintf("DELETE FROM %s",
+				      storage_table(&r->storage, n));
+		err = db_exec(&r->storage.db, sql, "");
 		sqlite3_free(sql);
 	}
-	sums_track(r, true);
+	sums_track(&r->storage, true);
 
-	r->sums = (struct sums){};
-	scrub_restart_table(r);
+	r->storage.sums = (struct sums){};
+	scrub_restart_table(&r->storage);
 	return err;
 }
 
@@ -87,11 +89,12 @@ static int accept_state(struct rsm *r, struct install *in)
 	int err;
 
 	/* protect_entries() needs this term, and its table is about to be emptied. */
-	err = log_past_term(r, r->disk.commit_index, &in->commit_term);
+	err = log_past_term(&r->storage, r->disk->commit_index,
+			    &in->commit_term);
 	if (err)
 		return err;
 
-	err = db_exec(&r->db, "BEGIN", "");
+	err = db_exec(&r->storage.db, "BEGIN", "");
 	if (err)
 		return err;
 
@@ -119,12 +122,12 @@ int install_start(struct rsm *r, struct rbuf summary)
 		return rsm_nomem(r);
 	r->install = in;
 	r->dirty = true;
-	kit_timer_stop(r->loop, &r->volume.vacuum);
+	kit_timer_stop(r->loop, &r->storage.volume.vacuum);
 
 	disk_get(&summary, &in->disk);
 	if (!sums_get(summary, &in->sums) || in->disk.term != r->stream.term)
 		return REJOIN;
-	err = compat_check(r, "the running store", in->disk.version);
+	err = compat_check(&r->storage, "the running store", in->disk.version);
 	if (err)
 		return err;
 
@@ -155,22 +158,22 @@ static int prepare_insert(struct rsm *r, struct install *in, unsigned int table)
 	 * Tables arrive in the order of their numbers, and may be empty. Count up
 	 * to @table, which is not to be trusted as an index.
 	 */
-	while (in->table < table && rsm_table(r, in->table + 1))
+	while (in->table < table && storage_table(&r->storage, in->table + 1))
 		in->table++;
 	if (in->table != table)
 		return REJOIN;
-	name = rsm_table(r, table);
+	name = storage_table(&r->storage, table);
 
 	sqlite3_finalize(in->insert);
 	in->insert = NULL;
 
-	err = db_num(&r->db, &columns,
+	err = db_num(&r->storage.db, &columns,
 		     "SELECT count(*) FROM pragma_table_info(?)", "t", name);
 	if (err)
 		return err;
 
 	sql = insert_statement(name, columns);
-	err = db_prepare(&r->db, sql, &in->insert);
+	err = db_prepare(&r->storage.db, sql, &in->insert);
 	sqlite3_free(sql);
 	return err;
 }
@@ -217,11 +220,11 @@ static int take_row(struct rsm *r, struct install *in, struct rbuf b)
 
 	for (i = 1; i <= sqlite3_bind_parameter_count(in->insert); i++)
 		if (bind_value(in->insert, i, &b) != SQLITE_OK)
-			return db_fail(&r->db);
+			return db_fail(&r->storage.db);
 	if (!rbuf_done(&b))
 		return REJOIN;
 
-	return db_step(&r->db, in->insert, "");
+	return db_step(&r->storage.db, in->insert, "");
 }
 
 /* Consume the complete frames of the input, and keep the rest. */
@@ -255,7 +258,7 @@ static int state_includes(struct rsm *r, const struct install *in,
 			  uint64_t index, uint64_t term, bool *includes)
 {
 	uint64_t found;
-	int err = log_past_term(r, index, &found);
+	int err = log_past_term(&r->storage, index, &found);
 
 	*includes = index <= in->disk.index && found == term;
 	return err;
@@ -268,7 +271,7 @@ static int state_includes(struct rsm *r, const struct install *in,
  */
 static int protect_entries(struct rsm *r, const struct install *in)
 {
-	const struct disk *own = &r->disk;
+	const struct disk *own = r->disk;
 	bool included;
 	int err;
 
@@ -282,7 +285,7 @@ static int protect_entries(struct rsm *r, const struct install *in)
 	if (err)
 		return err;
 	if (included)
-		return saved_write_surplus(r);
+		return saved_write_surplus(&r->storage);
 
 	/* Only a disk that was rolled back can make a store forget a durable entry. */
 	return kit_fail(r->loop, -ESTALE,
@@ -291,7 +294,7 @@ static int protect_entries(struct rsm *r, const struct install *in)
 			"directory away to give them up. Or, at the risk of "
 			"losing acknowledged writes of the other replicas, "
 			"stop those and run 'gsock store force %s %s'",
-			r->db.path, r->store, r->name);
+			r->storage.db.path, r->store, r->name);
 }
 
 /* Check that the rows of a snapshot add up to the sums of the sequencer (R17). */
@@ -299,12 +302,12 @@ static int verify_rows(struct rsm *r, const struct install *in)
 {
 	unsigned int n;
 
-	for (n = 0; rsm_table(r, n); n++) {
-		if (r->sums.table[n] == in->sums.table[n])
+	for (n = 0; storage_table(&r->storage, n); n++) {
+		if (r->storage.sums.table[n] == in->sums.table[n])
 			continue;
 		db_warn("replica %s of store %s has received the table %s with "
 			"a wrong sum, and asks again",
-			r->name, r->store, rsm_table(r, n));
+			r->name, r->store, storage_table(&r->storage, n));
 		return REJOIN;
 	}
 	return 0;
@@ -313,10 +316,10 @@ static int verify_rows(struct rsm *r, const struct install *in)
 /* Take over the sequencer's summary, and commit it with the rows that were received. */
 static int commit_state(struct rsm *r, struct install *in)
 {
-	uint64_t own_commit_index = r->disk.commit_index;
+	uint64_t own_commit_index = r->disk->commit_index;
 	int err;
 
-	err = sums_check_tracking(r);
+	err = sums_check_tracking(&r->storage);
 	if (err)
 		return err;
 
@@ -328,11 +331,11 @@ static int commit_state(struct rsm *r, struct install *in)
 		return err;
 
 	/* The disk keeps its own id (R11), and what it knows to be durable. */
-	in->disk.disk_id = r->disk.disk_id;
-	r->disk = in->disk;
-	if (r->disk.commit_index < own_commit_index)
-		r->disk.commit_index = own_commit_index;
-	err = log_save(r);
+	in->disk.disk_id = r->disk->disk_id;
+	*r->disk = in->disk;
+	if (r->disk->commit_index < own_commit_index)
+		r->disk->commit_index = own_commit_index;
+	err = log_save(&r->storage);
 	if (err)
 		return err;
 
@@ -340,12 +343,12 @@ static int commit_state(struct rsm *r, struct install *in)
 	err = machine_load(r);
 	if (err)
 		return err;
-	scrub_start(r, true);
+	scrub_start(&r->storage, true);
 
 	/* The transaction becomes the batch, and so gets the checks of every commit. */
-	r->batch = true;
+	r->storage.batch = true;
 	r->received = in->bytes;
-	err = log_commit(r);
+	err = log_commit(&r->storage);
 	install_stop(r, false);
 	return err;
 }

@@ -27,8 +27,8 @@ int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 	if (!r->sequencer.active)
 		rsm_message(r, &b, STORE_PROPOSE);
 	put_num(&b, kind, 1);
-	put_num(&b, r->disk.term, 8);
-	put_num(&b, r->disk.roster_index, 8);
+	put_num(&b, r->disk->term, 8);
+	put_num(&b, r->disk->roster_index, 8);
 	put_bytes(&b, data, len);
 
 	if (!r->sequencer.active)
@@ -53,7 +53,7 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 
 int rsm_propose_no_op(struct rsm *r)
 {
-	uint64_t first = htobe64(r->first);
+	uint64_t first = htobe64(r->storage.first);
 
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
 }

@@ -94,7 +94,7 @@ static void settle_fence(struct rsm *r)
 
 	if (s->fence_index == FENCE_PENDING &&
 	    r->stream.position >= s->fence_position)
-		s->fence_index = r->disk.index + 1;
+		s->fence_index = r->disk->index + 1;
 }
 
 int sequencer_execute_next(struct rsm *r)
@@ -122,7 +122,7 @@ int sequencer_execute_next(struct rsm *r)
 static bool majority_has(const struct rsm *r,
 			 const struct stream_record *record)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	const struct peer *p;
 	int count = 0;
 
@@ -219,7 +219,7 @@ static int decline_behind_fence(struct rsm *r, const struct request *rq)
 {
 	batch_reply(r, rq, STORE_CHANGED, 0);
 
-	if (r->disk.index >= r->sequencer.fence_index)
+	if (r->disk->index >= r->sequencer.fence_index)
 		return 0;
 	return rsm_propose_no_op(r);
 }
@@ -243,8 +243,8 @@ static int screen_write(struct rsm *r, const struct request *rq,
 
 	/* If each retry cost a commit, none would end in time on a very slow disk. */
 	if (rq->flags & STORE_RETRY) {
-		err = log_find_call(r, rq->since + 1, rq->client, rq->seq,
-				    &executed_at);
+		err = log_find_call(&r->storage, rq->since + 1, rq->client,
+				    rq->seq, &executed_at);
 		if (err)
 			return err;
 	}
@@ -340,7 +340,7 @@ static bool is_queued(const struct sequencer *s, struct rbuf proposal)
  */
 static bool roster_has_successor(const struct rsm *r, uint64_t roster_index)
 {
-	return roster_index != r->disk.roster_index ||
+	return roster_index != r->disk->roster_index ||
 	       r->sequencer.roster_position > r->stream.position;
 }
 
@@ -352,7 +352,7 @@ static void note_roster(struct rsm *r, struct rbuf data)
 
 	roster_get(&data, &roster);
 	s->roster_position = s->last;
-	if (!store_origin_equal(&roster.origin, &r->disk.roster.origin))
+	if (!store_origin_equal(&roster.origin, &r->disk->roster.origin))
 		s->origin_position = s->last;
 }
 
@@ -372,16 +372,16 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 	if (!s->active || s->bytes > QUEUE_BYTES_MAX || is_queued(s, proposal))
 		return 0;
 
-	if (data.failed || kind == ENTRY_CALL || term != r->disk.term)
+	if (data.failed || kind == ENTRY_CALL || term != r->disk->term)
 		return 0;
 	if (kind == ENTRY_ROSTER && roster_has_successor(r, roster_index))
 		return 0;
 
 	/* The entry may delete what is durable, which each follower must know first. */
-	err = log_hash(r, r->disk.commit_index, &hash);
+	err = log_hash(&r->storage, r->disk->commit_index, &hash);
 	if (err)
 		return err;
-	put_num(&mark, r->disk.commit_index, 8);
+	put_num(&mark, r->disk->commit_index, 8);
 	put_num(&mark, hash, 8);
 
 	record = append(r, RECORD_PROPOSAL, &mark, proposal);

@@ -70,8 +70,8 @@ int term_send_vote(struct rsm *r, const struct peer *to)
 	put_num(&b, r->ended, 8);
 	put_num(&b, e->ballot.term, 8);
 	store_put_addr(&b, e->ballot.candidate);
-	disk_put(&b, &r->disk);
-	damage_record_put(&b, r);
+	disk_put(&b, r->disk);
+	damage_record_put(&b, &r->storage);
 	put_num(&b, failover_slow_ranks(r), 2);
 	put_num(&b, e->timer.pending, 1);
 	return send_and_free(r, to, &b);
@@ -82,13 +82,13 @@ int term_send_open(struct rsm *r, const struct peer *p)
 	struct wbuf b = {};
 
 	/* An empty disk cannot say to which store the term belongs. */
-	if (!r->disk.id)
+	if (!r->disk->id)
 		return 0;
 
 	rsm_message(r, &b, STORE_TERM);
 	put_num(&b, r->stream.term, 8);
-	put_num(&b, r->disk.id, 8);
-	put_num(&b, r->disk.parent, 8);
+	put_num(&b, r->disk->id, 8);
+	put_num(&b, r->disk->parent, 8);
 	store_put_addr(&b, r->stream.sequencer);
 	return send_and_free(r, p, &b);
 }
@@ -120,13 +120,13 @@ int term_close(struct rsm *r)
 		kit_timer_stop(r->loop, &r->absence);
 		r->absence_expired = false;
 	}
-	if (r->phase == SERVING && disk_roster_is_durable(&r->disk))
+	if (r->phase == SERVING && disk_roster_is_durable(r->disk))
 		r->election.backoff = 0;
 	if (rsm_term_is_open(r)) {
 		failover_end_term(r);
 		note_term_end(r, r->stream.term);
 	}
-	if (!roster_quorum_present(r, &r->disk.roster))
+	if (!roster_quorum_present(r, &r->disk->roster))
 		r->was_current = false;
 
 	sequencer_stop(r);
@@ -138,7 +138,7 @@ int term_close(struct rsm *r)
 	err = batch_flush(r);
 	if (err)
 		return err;
-	err = volume_measure(r);
+	err = volume_measure(&r->storage);
 	if (err)
 		return err;
 
@@ -147,7 +147,7 @@ int term_close(struct rsm *r)
 
 int term_check_quorum(struct rsm *r)
 {
-	if (r->phase != SERVING || roster_quorum_present(r, &r->disk.roster))
+	if (r->phase != SERVING || roster_quorum_present(r, &r->disk->roster))
 		return 0;
 
 	/*
@@ -160,14 +160,14 @@ int term_check_quorum(struct rsm *r)
 int term_take_view(struct rsm *r)
 {
 	/* A request to create the store holds for only one view (R6). */
-	if (!r->disk.term) {
-		r->disk.roster = (struct roster){};
+	if (!r->disk->term) {
+		r->disk->roster = (struct roster){};
 		election_reset(r);
 	}
 
 	/* The election goes on, but its wait starts again if the majority is gone. */
 	if (r->phase == CLOSED) {
-		if (!roster_quorum_present(r, &r->disk.roster))
+		if (!roster_quorum_present(r, &r->disk->roster))
 			r->absence_expired = false;
 		return term_close(r);
 	}
@@ -184,7 +184,7 @@ int term_take_view(struct rsm *r)
 /* Return whether a store with this @parent was forced from this one, and so ends it (R8). */
 static bool is_superseded_by(const struct rsm *r, uint64_t parent)
 {
-	return parent && parent == r->disk.id;
+	return parent && parent == r->disk->id;
 }
 
 /* Stop for good, because the store was forced without this disk (R8). */
@@ -194,7 +194,7 @@ static int fence(struct rsm *r)
 
 	if (err)
 		return err;
-	return log_fence(r);
+	return log_fence(&r->storage);
 }
 
 /**
@@ -320,7 +320,7 @@ struct opening {
 static int log_first_quota(struct rsm *r, uint64_t quota)
 {
 	uint64_t data = htobe64(quota);
-	const struct entry entry = { .term = r->disk.term,
+	const struct entry entry = { .term = r->disk->term,
 				     .kind = ENTRY_QUOTA,
 				     .data = rbuf_of(&data, sizeof(data)) };
 
@@ -332,13 +332,13 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 		       const struct roster *roster)
 {
 	struct entry entry = { .term = opening->term, .kind = ENTRY_ROSTER };
-	bool founding = !r->disk.term;
+	bool founding = !r->disk->term;
 	struct wbuf b = {};
 	int err;
 
-	r->disk.id = opening->store;
-	r->disk.current_term = opening->term;
-	r->disk.copied = false;
+	r->disk->id = opening->store;
+	r->disk->current_term = opening->term;
+	r->disk->copied = false;
 
 	roster_put(&b, roster);
 	if (b.failed) {
@@ -347,7 +347,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	}
 	entry.data = rbuf_of(b.data, b.len);
 
-	err = log_begin(r);
+	err = log_begin(&r->storage);
 	if (err)
 		goto out;
 	err = founding ? version_found(r, opening->version) : 0;
@@ -359,7 +359,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	err = opening->quota ? log_first_quota(r, opening->quota) : 0;
 	if (err)
 		goto out;
-	err = log_commit(r);
+	err = log_commit(&r->storage);
 out:
 	free(b.data);
 	return err;
@@ -368,7 +368,7 @@ out:
 /* Equal logs can have led to different states, which the ACKs will settle (R16). */
 static void compare_hellos(struct rsm *r)
 {
-	const struct disk *own = &r->disk;
+	const struct disk *own = r->disk;
 	struct peer *p;
 
 	for_each_peer(p, r)
@@ -386,7 +386,7 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 	r->dirty = true;
 
 	/* A joiner counts in the pre-vote, even if the sequencer never feeds it (R25). */
-	r->peers[r->rank].disk_id = r->disk.disk_id;
+	r->peers[r->rank].disk_id = r->disk->disk_id;
 
 	kit_timer_stop(r->loop, &r->absence);
 	failover_begin_term(r);
@@ -411,7 +411,7 @@ static int begin_as_equal(struct rsm *r, const struct opening *opening,
 	struct roster roster = sequencer->disk.roster;
 	int err;
 
-	if (!r->disk.term)
+	if (!r->disk->term)
 		roster.origin.id = opening->store;
 
 	open_term(r, opening->term, sequencer->addr);
@@ -434,9 +434,9 @@ int term_begin(struct rsm *r)
 {
 	const struct opening opening = {
 		.term = r->election.ballot.term,
-		.store = r->disk.id ?: kit_random(r->loop) | 1,
+		.store = r->disk->id ?: kit_random(r->loop) | 1,
 		.version = version_common(r),
-		.quota = r->disk.term ? 0 : space_default_quota(r),
+		.quota = r->disk->term ? 0 : space_default_quota(r),
 	};
 	struct wbuf b = {};
 	int err;
@@ -466,7 +466,7 @@ static bool is_new_term(const struct rsm *r, uint64_t term)
 static int meet_other_store(struct rsm *r, uint64_t store)
 {
 	/* This disk was forced from that store, which its hello ends (R8). */
-	if (r->disk.parent == store)
+	if (r->disk->parent == store)
 		return 0;
 
 	/* Of two stores that run in one group, that with the lower term gives way. */
@@ -479,14 +479,14 @@ static int meet_other_store(struct rsm *r, uint64_t store)
 			"running store %s is %016" PRIx64 ". If that "
 			"was created by mistake, stop its replicas. "
 			"Otherwise move this directory away",
-			r->db.path, r->disk.id, r->store, store);
+			r->storage.db.path, r->disk->id, r->store, store);
 }
 
 /* Take part in the new @term of @store, and catch up from its @sequencer (R5). */
 static int enter_term(struct rsm *r, uint64_t term, uint64_t store,
 		      struct kit_addr sequencer)
 {
-	const struct disk *own = &r->disk;
+	const struct disk *own = r->disk;
 	int err;
 
 	if (own->id && own->id != store)
@@ -509,7 +509,7 @@ static int enter_term(struct rsm *r, uint64_t term, uint64_t store,
 /* Return whether this disk equals the one with which @p has stood for @term. */
 static bool can_begin(const struct rsm *r, const struct peer *p, uint64_t term)
 {
-	const struct disk *own = &r->disk, *best = &p->disk;
+	const struct disk *own = r->disk, *best = &p->disk;
 
 	if (r->phase != CLOSED || p->ballot.term != term ||
 	    own->current_term > term)
@@ -560,7 +560,7 @@ int term_take_open(struct rsm *r, struct rbuf msg)
 
 int term_found_store(struct rsm *r, const struct roster *founders)
 {
-	struct roster *roster = &r->disk.roster;
+	struct roster *roster = &r->disk->roster;
 	int i;
 
 	/* Of several requests in one view, the first applies. */
@@ -589,15 +589,15 @@ int term_force_store(struct rsm *r, uint64_t number)
 
 	/* This disk is the only voter of the new store. */
 	roster_parse(&roster, r->name);
-	roster.disk_id[0] = r->disk.disk_id;
+	roster.disk_id[0] = r->disk->disk_id;
 
 	/* The other disks will find their store id as the parent, and stop (R8). */
-	r->disk.parent = r->disk.id;
+	r->disk->parent = r->disk->id;
 	opening.store = kit_random(r->loop) | 1;
-	opening.term = term_after(r->disk.current_term, opening.store);
+	opening.term = term_after(r->disk->current_term, opening.store);
 
 	/* The lost writes have used numbers (N1). A restore remains incomplete (N4). */
-	roster.origin = r->disk.roster.origin;
+	roster.origin = r->disk->roster.origin;
 	roster.origin.id = opening.store;
 	roster.origin.number = number;
 

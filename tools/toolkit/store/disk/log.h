@@ -8,8 +8,7 @@
 #include "disk/roster.h"
 #include "port/wire.h"
 
-struct rsm;
-struct rsm_ops;
+struct storage;
 
 #define DB_FILE "replica.db"
 
@@ -134,75 +133,75 @@ bool disk_newer(const struct disk *a, const struct disk *b);
  */
 
 /* Open the stamp and the database, which may be *@empty, and verify them without a change. */
-int log_examine(struct rsm *r, bool *empty);
+int log_examine(struct storage *st, bool *empty);
 
 /* Make the database writable. If it is @empty, create its tables. */
-int log_activate(struct rsm *r, bool empty);
+int log_activate(struct storage *st, bool empty);
 
-/* Read @r->disk and the sums, in a transaction. */
-int log_load(struct rsm *r);
+/* Read @st->disk and the sums, in a transaction. */
+int log_load(struct storage *st);
 
 /* Give a copy or an unused disk a new id, commit, and write the stamp. */
-int log_adopt(struct rsm *r);
+int log_adopt(struct storage *st);
 
 /* Close the database, if it is open. If it is @damaged, its files stay as they are. */
-void log_close(struct rsm *r, bool damaged);
+void log_close(struct storage *st, bool damaged);
 
-/* Return the SQL that creates all tables, for sqlite3_free(), or NULL without memory. */
-char *log_schema(const struct rsm_ops *ops);
+/* Return the SQL for the log's tables and @machine_sql, for sqlite3_free(), or NULL. */
+char *log_schema(const char *machine_sql);
 
 /* Undo the open transaction, if there is one. log_load() must follow. */
-int log_roll_back(struct rsm *r);
+int log_roll_back(struct storage *st);
 
-/* Set @r->ntables. */
-int log_count_tables(struct rsm *r);
+/* Set @st->ntables. */
+int log_count_tables(struct storage *st);
 
 /* Replace all tables by the empty ones of the oldest version, in the open transaction. */
-int log_recreate_tables(struct rsm *r);
+int log_recreate_tables(struct storage *st);
 
 /* Fail with -EUCLEAN, because the log has what no replica writes. */
-int log_fail_corrupt(struct rsm *r);
+int log_fail_corrupt(struct storage *st);
 
 /* Stop at an entry of @kind that this build cannot apply. This always returns an error. */
-int log_fail_unknown(struct rsm *r, uint64_t kind);
+int log_fail_unknown(struct storage *st, uint64_t kind);
 
 /* Begin and commit the batch. */
-int log_begin(struct rsm *r);
-int log_commit(struct rsm *r);
+int log_begin(struct storage *st);
+int log_commit(struct storage *st);
 
-/* Write @r->disk, in the open transaction. */
-int log_save(struct rsm *r);
+/* Write @st->disk, in the open transaction. */
+int log_save(struct storage *st);
 
 /* Make @index and @term the end of the log, for the entry that is about to be applied. */
-int log_advance(struct rsm *r, uint64_t index, uint64_t term);
+int log_advance(struct storage *st, uint64_t index, uint64_t term);
 
 /* Store @entry there, with the reason for its @rejection or 0, and with its @result. */
-int log_append(struct rsm *r, const struct entry *entry, unsigned int rejection,
-	       struct rbuf result);
+int log_append(struct storage *st, const struct entry *entry,
+	       unsigned int rejection, struct rbuf result);
 
 /* Return the size of the log in bytes. */
-uint64_t log_size(const struct rsm *r);
+uint64_t log_size(const struct storage *st);
 
 /* Get the @index, @from or later, at which call @seq of @client was executed, or 0. */
-int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
-		  uint64_t *index);
+int log_find_call(struct storage *st, uint64_t from, uint64_t client,
+		  uint64_t seq, uint64_t *index);
 
 /* Delete the entries before the index @first, in the open transaction. */
-int log_delete_before(struct rsm *r, uint64_t first);
+int log_delete_before(struct storage *st, uint64_t first);
 
 /* Get the hash of the entry at @index, or 0 if the log has none. */
-int log_hash(struct rsm *r, uint64_t index, uint64_t *hash);
+int log_hash(struct storage *st, uint64_t index, uint64_t *hash);
 
 /* Fail with -EUCLEAN unless @row of @db, all columns of an entry, matches its hash. */
 int log_verify_entry(struct db *db, sqlite3_stmt *row);
 
 /* Get the term of the entry at @index, or 0 if the log has none. */
-int log_term(struct rsm *r, uint64_t index, uint64_t *term);
+int log_term(struct storage *st, uint64_t index, uint64_t *term);
 
 /* Likewise for an @index up to the last, even if that entry has been compacted. */
-int log_past_term(struct rsm *r, uint64_t index, uint64_t *term);
+int log_past_term(struct storage *st, uint64_t index, uint64_t *term);
 
 /* Mark the disk as superseded by a forced store. This always returns an error. */
-int log_fence(struct rsm *r);
+int log_fence(struct storage *st);
 
 #endif /* STORE_DISK_LOG_H */

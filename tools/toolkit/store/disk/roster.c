@@ -10,7 +10,6 @@
 #include "client/origin.h"
 #include "disk/roster.h"
 #include "port/wire.h"
-#include "replica/constants.h"
 
 #define NAME_CHARACTERS              \
 	"abcdefghijklmnopqrstuvwxyz" \

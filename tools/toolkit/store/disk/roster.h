@@ -3,13 +3,14 @@
 #ifndef STORE_DISK_ROSTER_H
 #define STORE_DISK_ROSTER_H
 
+#include <linux/group.h>
 #include <gsock/replica.h>
 #include "client/origin.h"
-#include "replica/constants.h"
 
 struct rbuf;
 struct wbuf;
 
+#define REPLICA_NAME_MAX GROUP_LABEL_MAX
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
 
 /**

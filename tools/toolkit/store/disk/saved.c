@@ -12,8 +12,8 @@
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/saved.h"
+#include "disk/storage.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 
 #define ENTRIES_FILE "entries.db"
 /* "gse1" */
@@ -32,7 +32,7 @@ struct surplus {
 /* ---- surplus entries ---- */
 
 /* Account for the entry in @row. The received log ends at the index @last. */
-static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
+static int classify_entry(struct storage *st, sqlite3_stmt *row, uint64_t last,
 			  struct surplus *surplus)
 {
 	uint64_t index = sqlite3_column_int64(row, LOG_INDEX);
@@ -42,7 +42,7 @@ static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
 	uint64_t received_term, repeated;
 	int err;
 
-	err = log_past_term(r, index, &received_term);
+	err = log_past_term(st, index, &received_term);
 	if (err)
 		return err;
 	if (index <= last && term == received_term) {
@@ -56,7 +56,7 @@ static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
 		return 0;
 
 	/* The store has the write if it has executed another attempt of the call. */
-	err = db_num(&r->db, &repeated,
+	err = db_num(&st->db, &repeated,
 		     "SELECT 1 FROM log WHERE idx >= ? AND client = ?"
 		     " AND seq = ? AND kind = ? AND rejection = 0",
 		     "nnnn", surplus->first, client, seq, (uint64_t)ENTRY_CALL);
@@ -65,14 +65,15 @@ static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
 }
 
 /* Compare the log in @old with the one that was received, which has all durable entries. */
-static int find_surplus(struct rsm *r, struct db *old, struct surplus *surplus)
+static int find_surplus(struct storage *st, struct db *old,
+			struct surplus *surplus)
 {
 	sqlite3_stmt *rows;
 	uint64_t last;
 	int ret;
 
-	*surplus = (struct surplus){ .first = r->disk.commit_index + 1 };
-	ret = db_num(&r->db, &last, "SELECT max(idx) FROM log", "");
+	*surplus = (struct surplus){ .first = st->disk.commit_index + 1 };
+	ret = db_num(&st->db, &last, "SELECT max(idx) FROM log", "");
 	if (ret)
 		return ret;
 	ret = db_prepare(old, "SELECT * FROM log WHERE idx >= ?", &rows);
@@ -81,7 +82,7 @@ static int find_surplus(struct rsm *r, struct db *old, struct surplus *surplus)
 
 	sqlite3_bind_int64(rows, 1, surplus->first);
 	while ((ret = db_step(old, rows, "")) > 0) {
-		ret = classify_entry(r, rows, last, surplus);
+		ret = classify_entry(st, rows, last, surplus);
 		if (ret || surplus->has_write)
 			break;
 	}
@@ -146,7 +147,7 @@ out:
 	return err;
 }
 
-static int write_surplus(struct rsm *r, struct db *old,
+static int write_surplus(struct storage *st, struct db *old,
 			 const struct surplus *surplus)
 {
 	char name[SAVED_NAME_MAX + 1], dir[PATH_MAX];
@@ -155,10 +156,10 @@ static int write_surplus(struct rsm *r, struct db *old,
 	/* The name identifies the contents, so a repeated attempt reuses it. */
 	snprintf(name, sizeof(name), "%s%016" PRIx64 "-%" PRIu64,
 		 surplus->has_write ? SAVED_PREFIX : OBSOLETE_PREFIX,
-		 r->disk.term, r->disk.index);
-	snprintf(dir, sizeof(dir), "%s/%s", r->dir, name);
+		 st->disk.term, st->disk.index);
+	snprintf(dir, sizeof(dir), "%s/%s", st->dir, name);
 
-	err = saved_remove_earlier(r, OBSOLETE_PREFIX, name);
+	err = saved_remove_earlier(st, OBSOLETE_PREFIX, name);
 	if (err)
 		return err;
 
@@ -168,7 +169,7 @@ static int write_surplus(struct rsm *r, struct db *old,
 
 	db_warn("%s has log entries that store %s lacks, from index %" PRIu64
 		" to %" PRIu64 ", and gives them up. A copy is in %s. %s",
-		r->db.path, r->store, surplus->first, r->disk.index, dir,
+		st->db.path, st->store, surplus->first, st->disk.index, dir,
 		surplus->has_write ?
 			"Unless a disk was rolled back, these entries were "
 			"never acknowledged, and the copy can be deleted" :
@@ -176,34 +177,35 @@ static int write_surplus(struct rsm *r, struct db *old,
 	return 0;
 }
 
-int saved_write_surplus(struct rsm *r)
+int saved_write_surplus(struct storage *st)
 {
 	struct surplus surplus;
 	struct db old;
 	int err;
 
-	err = db_snapshot(&old, &r->db);
+	err = db_snapshot(&old, &st->db);
 	if (!err)
-		err = find_surplus(r, &old, &surplus);
+		err = find_surplus(st, &old, &surplus);
 	if (!err)
-		err = write_surplus(r, &old, &surplus);
+		err = write_surplus(st, &old, &surplus);
 	db_close(&old);
 	return err;
 }
 
-int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep)
+int saved_remove_earlier(struct storage *st, const char *prefix,
+			 const char *keep)
 {
 	char name[DB_NAME_MAX + 1];
 	int n = 0, err;
 
-	while (db_find_subdir(r->dir, prefix, n, name)) {
+	while (db_find_subdir(st->dir, prefix, n, name)) {
 		if (!strcmp(name, keep)) {
 			n++;
 			continue;
 		}
 
 		/* What the operator has put there must not stop the replica. */
-		err = db_remove_subdir(r->loop, r->dir, name);
+		err = db_remove_subdir(st->loop, st->dir, name);
 		if (err == -EIO)
 			return err;
 		if (err)
@@ -212,20 +214,20 @@ int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep)
 	return 0;
 }
 
-void saved_free_space(struct rsm *r)
+void saved_free_space(struct storage *st)
 {
 	char name[DB_NAME_MAX + 1];
 
-	if (!db_find_subdir(r->dir, DAMAGED_PREFIX, 0, name))
+	if (!db_find_subdir(st->dir, DAMAGED_PREFIX, 0, name))
 		return;
-	if (!db_remove_subdir(r->loop, r->dir, name))
+	if (!db_remove_subdir(st->loop, st->dir, name))
 		db_warn("%s/%s was deleted, because the disk is short of space",
-			r->dir, name);
+			st->dir, name);
 }
 
 /* ---- the list for the status ---- */
 
-static uint64_t subdir_size(const struct rsm *r, const char *name)
+static uint64_t subdir_size(const struct storage *st, const char *name)
 {
 	static const char *const files[] = { ENTRIES_FILE, DB_FILE,
 					     DB_FILE "-wal" };
@@ -234,21 +236,21 @@ static uint64_t subdir_size(const struct rsm *r, const char *name)
 	size_t i;
 
 	for (i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		snprintf(path, sizeof(path), "%s/%s/%s", r->dir, name,
+		snprintf(path, sizeof(path), "%s/%s/%s", st->dir, name,
 			 files[i]);
 		bytes += db_file_size(path);
 	}
 	return bytes;
 }
 
-static void list_subdirs(const struct rsm *r, const char *prefix,
+static void list_subdirs(const struct storage *st, const char *prefix,
 			 struct saved_list *list)
 {
 	char name[DB_NAME_MAX + 1];
 	struct saved_dir *dir;
 	int n;
 
-	for (n = 0; db_find_subdir(r->dir, prefix, n, name); n++) {
+	for (n = 0; db_find_subdir(st->dir, prefix, n, name); n++) {
 		if (list->count == SAVED_LIST_MAX) {
 			list->truncated = true;
 			return;
@@ -257,17 +259,17 @@ static void list_subdirs(const struct rsm *r, const char *prefix,
 		dir = &list->dir[list->count++];
 		snprintf(dir->name, sizeof(dir->name), "%.*s", SAVED_NAME_MAX,
 			 name);
-		dir->bytes = subdir_size(r, name);
+		dir->bytes = subdir_size(st, name);
 		dir->expendable = strcmp(prefix, SAVED_PREFIX) != 0;
 	}
 }
 
-void saved_find(const struct rsm *r, struct saved_list *list)
+void saved_find(const struct storage *st, struct saved_list *list)
 {
 	*list = (struct saved_list){};
-	list_subdirs(r, DAMAGED_PREFIX, list);
-	list_subdirs(r, OBSOLETE_PREFIX, list);
-	list_subdirs(r, SAVED_PREFIX, list);
+	list_subdirs(st, DAMAGED_PREFIX, list);
+	list_subdirs(st, OBSOLETE_PREFIX, list);
+	list_subdirs(st, SAVED_PREFIX, list);
 }
 
 void saved_put_list(struct wbuf *b, const struct saved_list *list)

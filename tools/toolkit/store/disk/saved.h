@@ -8,7 +8,7 @@
 
 #include "port/wire.h"
 
-struct rsm;
+struct storage;
 
 /* These may have a client's write that the store lacks, so only the operator deletes them. */
 #define SAVED_PREFIX "saved-"
@@ -41,16 +41,17 @@ struct saved_list {
 
 /*
  * Durably save the committed entries that a received state lacks, and tell the operator. The
- * open transaction has the tables of that state, while @r->disk still describes the old one.
+ * open transaction has the tables of that state, while @st->disk still describes the old one.
  */
-int saved_write_surplus(struct rsm *r);
+int saved_write_surplus(struct storage *st);
 /* Delete the subdirectories with @prefix, which is not SAVED_PREFIX, except for @keep. */
-int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep);
+int saved_remove_earlier(struct storage *st, const char *prefix,
+			 const char *keep);
 /* Delete the damaged files that were moved aside, since the store needs their space. */
-void saved_free_space(struct rsm *r);
+void saved_free_space(struct storage *st);
 
 /* Look for the subdirectories. */
-void saved_find(const struct rsm *r, struct saved_list *list);
+void saved_find(const struct storage *st, struct saved_list *list);
 /* Append "truncated:1 count:1", and for each entry "name:text bytes:8 expendable:1". */
 void saved_put_list(struct wbuf *b, const struct saved_list *list);
 /* Decode all of @msg into @to, which stays unchanged if @msg is malformed. */

@@ -12,9 +12,9 @@
 #include <sys/param.h>
 #include "db/db.h"
 #include "disk/scrub.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
-#include "replica/replica.h"
 
 /* A step reads about this many bytes, and a row counts for at least ROW_COST. */
 #define STEP_BYTES (256 << 10)
@@ -45,10 +45,10 @@ static int compare_keys(struct db_value a, struct db_value b)
 	return order ?: (int)a.bytes.len - (int)b.bytes.len;
 }
 
-bool scrub_has_passed(const struct rsm *r, unsigned int table,
+bool scrub_has_passed(const struct storage *st, unsigned int table,
 		      struct db_value key)
 {
-	const struct scrub *s = &r->scrub;
+	const struct scrub *s = &st->scrub;
 
 	if (!s->last_key || table != s->table)
 		return false;
@@ -59,27 +59,27 @@ bool scrub_has_passed(const struct rsm *r, unsigned int table,
 	return s->key && compare_keys(key, db_value_of(s->key)) <= 0;
 }
 
-void scrub_restart_table(struct rsm *r)
+void scrub_restart_table(struct storage *st)
 {
-	struct scrub *s = &r->scrub;
+	struct scrub *s = &st->scrub;
 
 	sqlite3_value_free(s->key);
 	sqlite3_value_free(s->last_key);
 	s->key = NULL;
 	s->last_key = NULL;
-	r->sums.scrubbed = 0;
+	st->sums.scrubbed = 0;
 }
 
 /* Replace *@key by a copy of the first column of @row. */
-static int keep_key(struct rsm *r, sqlite3_stmt *row, sqlite3_value **key)
+static int keep_key(struct storage *st, sqlite3_stmt *row, sqlite3_value **key)
 {
 	sqlite3_value_free(*key);
 	*key = sqlite3_value_dup(sqlite3_column_value(row, 0));
-	return *key ? 0 : rsm_nomem(r);
+	return *key ? 0 : storage_nomem(st);
 }
 
 /* Set @last_key to the highest key of the current table. It stays NULL if there is none. */
-static int find_last_key(struct rsm *r, const char *table)
+static int find_last_key(struct storage *st, const char *table)
 {
 	sqlite3_stmt *row = NULL;
 	char *sql;
@@ -87,178 +87,178 @@ static int find_last_key(struct rsm *r, const char *table)
 
 	sql = sqlite3_mprintf("SELECT * FROM %s ORDER BY 1 DESC LIMIT 1",
 			      table);
-	ret = db_prepare(&r->db, sql, &row);
+	ret = db_prepare(&st->db, sql, &row);
 	sqlite3_free(sql);
 	if (ret)
 		return ret;
 
-	ret = db_step(&r->db, row, "");
+	ret = db_step(&st->db, row, "");
 	if (ret > 0)
-		ret = keep_key(r, row, &r->scrub.last_key);
+		ret = keep_key(st, row, &st->scrub.last_key);
 	sqlite3_finalize(row);
 	return ret;
 }
 
 /* Prepare *@rows to yield the rows of @table that the scrub has yet to read. */
-static int select_remaining(struct rsm *r, const char *table,
+static int select_remaining(struct storage *st, const char *table,
 			    sqlite3_stmt **rows)
 {
-	const struct scrub *s = &r->scrub;
+	const struct scrub *s = &st->scrub;
 	const char *column;
 	char *sql;
 	int err;
 
 	/* Only a statement tells the name of the first column. */
 	sql = sqlite3_mprintf("SELECT * FROM %s", table);
-	err = db_prepare(&r->db, sql, rows);
+	err = db_prepare(&st->db, sql, rows);
 	sqlite3_free(sql);
 	if (err)
 		return err;
 	column = sqlite3_column_name(*rows, 0);
 	if (!column)
-		return rsm_nomem(r);
+		return storage_nomem(st);
 
 	sql = sqlite3_mprintf(
 		"SELECT * FROM %s WHERE \"%w\" <= ?1 AND \"%w\" %s ORDER BY 1",
 		table, column, column, s->key ? "> ?2" : "IS NOT ?2");
 	sqlite3_finalize(*rows);
 	*rows = NULL;
-	err = db_prepare(&r->db, sql, rows);
+	err = db_prepare(&st->db, sql, rows);
 	sqlite3_free(sql);
 	if (err)
 		return err;
 
 	if (sqlite3_bind_value(*rows, 1, s->last_key) ||
 	    (s->key && sqlite3_bind_value(*rows, 2, s->key)))
-		return db_fail(&r->db);
+		return db_fail(&st->db);
 	return 0;
 }
 
 /* Add up @rows until *@budget is used up. Return 1 if rows may remain, 0, or an error. */
-static int add_rows(struct rsm *r, sqlite3_stmt *rows, size_t *budget)
+static int add_rows(struct storage *st, sqlite3_stmt *rows, size_t *budget)
 {
 	uint64_t hash;
 	size_t bytes;
 	int ret;
 
-	while ((ret = db_step(&r->db, rows, "")) > 0) {
-		ret = db_hash_row(&r->db, rows, -1, &hash, &bytes);
+	while ((ret = db_step(&st->db, rows, "")) > 0) {
+		ret = db_hash_row(&st->db, rows, -1, &hash, &bytes);
 		if (ret)
 			return ret;
-		r->sums.scrubbed += hash;
+		st->sums.scrubbed += hash;
 
 		*budget -= MIN(*budget, MAX(bytes, ROW_COST));
 		if (!*budget)
-			return keep_key(r, rows, &r->scrub.key) ?: 1;
+			return keep_key(st, rows, &st->scrub.key) ?: 1;
 	}
 	return ret;
 }
 
 /* Go on with the current table. Return 1 if rows may remain, 0, or an error. */
-static int scrub_table(struct rsm *r, size_t *budget)
+static int scrub_table(struct storage *st, size_t *budget)
 {
-	const char *table = rsm_table(r, r->scrub.table);
+	const char *table = storage_table(st, st->scrub.table);
 	sqlite3_stmt *rows = NULL;
 	int ret;
 
-	if (!r->scrub.last_key) {
-		ret = find_last_key(r, table);
-		if (ret || !r->scrub.last_key)
+	if (!st->scrub.last_key) {
+		ret = find_last_key(st, table);
+		if (ret || !st->scrub.last_key)
 			return ret;
 	}
 
-	ret = select_remaining(r, table, &rows);
+	ret = select_remaining(st, table, &rows);
 	if (!ret)
-		ret = add_rows(r, rows, budget);
+		ret = add_rows(st, rows, budget);
 	sqlite3_finalize(rows);
 	return ret;
 }
 
 /* Return 1 if the pass has further steps, 0 if it is complete, or an error. */
-static int read_next(struct rsm *r)
+static int read_next(struct storage *st)
 {
-	struct scrub *s = &r->scrub;
+	struct scrub *s = &st->scrub;
 	size_t budget = STEP_BYTES;
 	int ret;
 
-	ret = db_scrub(&r->db, &s->files, budget);
+	ret = db_scrub(&st->db, &s->files, budget);
 	if (ret)
 		return ret;
 
-	while (rsm_table(r, s->table)) {
-		ret = scrub_table(r, &budget);
+	while (storage_table(st, s->table)) {
+		ret = scrub_table(st, &budget);
 		if (ret)
 			return ret;
-		if (r->sums.scrubbed != r->sums.table[s->table])
-			return sums_mismatch(r, s->table);
+		if (st->sums.scrubbed != st->sums.table[s->table])
+			return sums_mismatch(st, s->table);
 
-		scrub_restart_table(r);
+		scrub_restart_table(st);
 		s->table++;
 	}
 	return 0;
 }
 
 /* Forget the current pass, and begin another in @ms milliseconds. */
-static void schedule_pass(struct rsm *r, uint64_t ms)
+static void schedule_pass(struct storage *st, uint64_t ms)
 {
-	struct scrub *s = &r->scrub;
+	struct scrub *s = &st->scrub;
 
-	scrub_restart_table(r);
+	scrub_restart_table(st);
 	s->files = (struct db_scrub){};
 	s->table = 0;
 	s->steps = 0;
-	kit_timer_start(r->loop, &s->timer, ms);
+	kit_timer_start(st->loop, &s->timer, ms);
 }
 
-static void end_pass(struct rsm *r)
+static void end_pass(struct storage *st)
 {
-	struct scrub *s = &r->scrub;
+	struct scrub *s = &st->scrub;
 	uint64_t pause_ms = PAUSE_FACTOR * s->steps * STEP_MS;
 
 	if (s->demand == SCRUB_DEMANDED)
 		s->demand = SCRUB_PASSED;
-	schedule_pass(r, MAX(pause_ms, PAUSE_MIN_MS));
+	schedule_pass(st, MAX(pause_ms, PAUSE_MIN_MS));
 }
 
-void scrub_schedule_step(struct rsm *r)
+void scrub_schedule_step(struct storage *st)
 {
-	bool urgent = r->scrub.demand == SCRUB_DEMANDED;
+	bool urgent = st->scrub.demand == SCRUB_DEMANDED;
 
-	kit_timer_start(r->loop, &r->scrub.timer,
+	kit_timer_start(st->loop, &st->scrub.timer,
 			urgent ? URGENT_STEP_MS : STEP_MS);
 }
 
-int scrub_step(struct rsm *r)
+int scrub_step(struct storage *st)
 {
 	int ret;
 
-	r->scrub.steps++;
-	ret = read_next(r);
+	st->scrub.steps++;
+	ret = read_next(st);
 	if (!ret)
-		end_pass(r);
+		end_pass(st);
 	return ret;
 }
 
-void scrub_start(struct rsm *r, bool at_once)
+void scrub_start(struct storage *st, bool at_once)
 {
-	schedule_pass(r, at_once ? STEP_MS : PAUSE_MIN_MS);
+	schedule_pass(st, at_once ? STEP_MS : PAUSE_MIN_MS);
 }
 
-void scrub_stop(struct rsm *r)
+void scrub_stop(struct storage *st)
 {
-	scrub_restart_table(r);
-	kit_timer_stop(r->loop, &r->scrub.timer);
-	r->scrub.demand = SCRUB_ROUTINE;
+	scrub_restart_table(st);
+	kit_timer_stop(st->loop, &st->scrub.timer);
+	st->scrub.demand = SCRUB_ROUTINE;
 }
 
-void scrub_demand(struct rsm *r, bool demanded)
+void scrub_demand(struct storage *st, bool demanded)
 {
-	struct scrub *s = &r->scrub;
+	struct scrub *s = &st->scrub;
 
 	if (!demanded) {
 		s->demand = SCRUB_ROUTINE;
 	} else if (s->demand == SCRUB_ROUTINE) {
 		s->demand = SCRUB_DEMANDED;
-		schedule_pass(r, 0);
+		schedule_pass(st, 0);
 	}
 }

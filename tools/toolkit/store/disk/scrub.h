@@ -6,7 +6,7 @@
 #include "db/db.h"
 #include "port/port.h"
 
-struct rsm;
+struct storage;
 
 enum scrub_demand {
 	SCRUB_ROUTINE, /* no member is damaged */
@@ -35,25 +35,25 @@ struct scrub {
 };
 
 /* Begin the first pass after a pause, or @at_once. */
-void scrub_start(struct rsm *r, bool at_once);
+void scrub_start(struct storage *st, bool at_once);
 
 /* scrub.timer has expired: start it for the next step. */
-void scrub_schedule_step(struct rsm *r);
+void scrub_schedule_step(struct storage *st);
 
 /* Take a step. Return 1 if the pass has further steps, 0 if it is complete, or an error. */
-int scrub_step(struct rsm *r);
+int scrub_step(struct storage *st);
 
 /* Abandon the current pass, and begin no other. */
-void scrub_stop(struct rsm *r);
+void scrub_stop(struct storage *st);
 
 /* Say whether a repair waits for a pass. If that is news, begin a fast one. */
-void scrub_demand(struct rsm *r, bool demanded);
+void scrub_demand(struct storage *st, bool demanded);
 
 /* Begin the current table again, because its rows have changed unseen. */
-void scrub_restart_table(struct rsm *r);
+void scrub_restart_table(struct storage *st);
 
 /* Return whether the row of @table with @key counts for sums.scrubbed. */
-bool scrub_has_passed(const struct rsm *r, unsigned int table,
+bool scrub_has_passed(const struct storage *st, unsigned int table,
 		      struct db_value key);
 
 #endif /* STORE_DISK_SCRUB_H */

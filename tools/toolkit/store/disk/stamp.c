@@ -14,9 +14,9 @@
 #include "db/salvage.h"
 #include "disk/log.h"
 #include "disk/stamp.h"
+#include "disk/storage.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 
 #define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
 #define SECTOR_BYTES 512
@@ -80,34 +80,34 @@ int stamp_peek(const char *dir, struct stamp *stamp)
 	return 0;
 }
 
-int stamp_open(struct rsm *r)
+int stamp_open(struct storage *st)
 {
-	struct damage_record known = r->stamp.record;
-	uint64_t was_damaged = r->stamp.damaged;
+	struct damage_record known = st->stamp.record;
+	uint64_t was_damaged = st->stamp.damaged;
 	struct record file[RECORDS] = {};
 	int i, err;
 
-	r->stamp_fd = db_stamp_open(r->loop, r->dir, STAMP_FILE, file, 0,
-				    &r->stamp_identity);
-	if (r->stamp_fd < 0)
-		return r->stamp_fd;
+	st->stamp_fd = db_stamp_open(st->loop, st->dir, STAMP_FILE, file, 0,
+				     &st->stamp_identity);
+	if (st->stamp_fd < 0)
+		return st->stamp_fd;
 
 	/* An unreadable record counts as a missing one, and the next write repairs it. */
 	for (i = 0; i < RECORDS; i++) {
-		err = db_stamp_read(r->stamp_fd, &file[i], sizeof(file[i]),
+		err = db_stamp_read(st->stamp_fd, &file[i], sizeof(file[i]),
 				    i * BLOCK_BYTES);
 		if (err && err != -EIO) {
-			stamp_close(r);
-			return kit_fail(r->loop, err, "cannot read %s/%s: %s",
-					r->dir, STAMP_FILE, strerror(-err));
+			stamp_close(st);
+			return kit_fail(st->loop, err, "cannot read %s/%s: %s",
+					st->dir, STAMP_FILE, strerror(-err));
 		}
 	}
-	decode_file(file, &r->stamp);
+	decode_file(file, &st->stamp);
 
 	/* The file may be that of a new disk, or this process could not write it. */
-	if (known.count > r->stamp.record.count) {
-		r->stamp.record = known;
-		r->stamp.damaged = was_damaged;
+	if (known.count > st->stamp.record.count) {
+		st->stamp.record = known;
+		st->stamp.damaged = was_damaged;
 	}
 	return 0;
 }
@@ -126,36 +126,36 @@ static void encode(const struct stamp *stamp, uint8_t block[BLOCK_BYTES])
 	memcpy(block, &record, sizeof(record));
 }
 
-int stamp_write(struct rsm *r)
+int stamp_write(struct storage *st)
 {
 	uint8_t block[BLOCK_BYTES];
 	int i, err = 0;
 	bool no_space;
 
-	r->stamp.serial++;
-	encode(&r->stamp, block);
+	st->stamp.serial++;
+	encode(&st->stamp, block);
 	for (i = 0; i < RECORDS && !err; i++) {
 		bool is_last = i == RECORDS - 1;
 
-		err = db_stamp_write(r->stamp_fd, block, sizeof(block),
+		err = db_stamp_write(st->stamp_fd, block, sizeof(block),
 				     i * BLOCK_BYTES, is_last);
 	}
 
-	r->stamp_failed = err != 0;
+	st->stamp_failed = err != 0;
 	if (!err)
 		return 0;
 
 	/* The commit can be neither undone nor revealed. Either error closes the database. */
 	no_space = err == -ENOSPC || err == -EDQUOT;
-	return kit_fail(r->loop, no_space ? -ENOSPC : -EIO,
-			"cannot write %s/%s: %s", r->dir, STAMP_FILE,
+	return kit_fail(st->loop, no_space ? -ENOSPC : -EIO,
+			"cannot write %s/%s: %s", st->dir, STAMP_FILE,
 			strerror(-err));
 }
 
-int stamp_update(struct rsm *r)
+int stamp_update(struct storage *st)
 {
-	const struct disk *d = &r->disk;
-	struct stamp old = r->stamp, *stamp = &r->stamp;
+	const struct disk *d = &st->disk;
+	struct stamp old = st->stamp, *stamp = &st->stamp;
 
 	stamp->disk_id = d->disk_id;
 	stamp->id = d->id;
@@ -165,25 +165,25 @@ int stamp_update(struct rsm *r)
 	stamp->index = d->index;
 	stamp->hash = d->hash;
 	stamp->quota = d->quota;
-	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
+	memcpy(stamp->sums, st->sums.table, sizeof(stamp->sums));
 
 	/* A commit without an entry or a vote needs no second sync. */
 	if (!memcmp(stamp, &old, sizeof(old)))
 		return 0;
-	return stamp_write(r);
+	return stamp_write(st);
 }
 
-void stamp_close(struct rsm *r)
+void stamp_close(struct storage *st)
 {
-	if (r->stamp_fd >= 0)
-		db_stamp_close(r->stamp_fd);
-	r->stamp_fd = -1;
+	if (st->stamp_fd >= 0)
+		db_stamp_close(st->stamp_fd);
+	st->stamp_fd = -1;
 }
 
-void damage_record_put(struct wbuf *b, const struct rsm *r)
+void damage_record_put(struct wbuf *b, const struct storage *st)
 {
-	put_num(b, r->stamp.record.count, 8);
-	put_num(b, r->stamp.record.time, 8);
+	put_num(b, st->stamp.record.count, 8);
+	put_num(b, st->stamp.record.time, 8);
 }
 
 struct damage_record damage_record_get(struct rbuf *b)

@@ -6,7 +6,7 @@
 #include "disk/sums.h"
 
 struct rbuf;
-struct rsm;
+struct storage;
 struct wbuf;
 
 #define STAMP_FILE "replica.stamp"
@@ -61,23 +61,23 @@ struct stamp {
 	struct damage_record record;
 };
 
-/* Open or create the file, and read @r->stamp. */
-int stamp_open(struct rsm *r);
+/* Open or create the file, and read @st->stamp. */
+int stamp_open(struct storage *st);
 
 /* Read the stamp in @dir, or get zeros, without a change. Return 0 or -ENOMEM. */
 int stamp_peek(const char *dir, struct stamp *stamp);
 
-/* Write @r->stamp durably. Return 0, -ENOSPC or -EIO. */
-int stamp_write(struct rsm *r);
+/* Write @st->stamp durably. Return 0, -ENOSPC or -EIO. */
+int stamp_write(struct storage *st);
 
-/* After a commit, and before any message reveals it, make the stamp follow @r->disk. */
-int stamp_update(struct rsm *r);
+/* After a commit, and before any message reveals it, make the stamp follow @st->disk. */
+int stamp_update(struct storage *st);
 
 /* Close the file, if it is open. */
-void stamp_close(struct rsm *r);
+void stamp_close(struct storage *st);
 
 /* Encode this replica's history of damage, and decode that of another. */
-void damage_record_put(struct wbuf *b, const struct rsm *r);
+void damage_record_put(struct wbuf *b, const struct storage *st);
 struct damage_record damage_record_get(struct rbuf *b);
 
 #endif /* STORE_DISK_STAMP_H */

@@ -13,121 +13,121 @@
 #define SQLITE_ENABLE_PREUPDATE_HOOK
 #include "db/db.h"
 #include "disk/scrub.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 
 typedef int column_fn(sqlite3 *sql, int column, sqlite3_value **value);
 
-static bool is_local(const struct rsm *r, unsigned int table)
+static bool is_local(const struct storage *st, unsigned int table)
 {
-	return table >= TABLE_STATE_MACHINE && r->ops->local_tables;
+	return table >= TABLE_STATE_MACHINE && st->schema.local_tables;
 }
 
 /* Add @amount to the sum of @table, and if the row was @scrubbed, to that of the scrub. */
-static void add_to_sum(struct rsm *r, unsigned int table, bool scrubbed,
+static void add_to_sum(struct storage *st, unsigned int table, bool scrubbed,
 		       uint64_t amount)
 {
-	r->sums.table[table] += amount;
+	st->sums.table[table] += amount;
 	if (scrubbed)
-		r->sums.scrubbed += amount;
-	if (is_local(r, table))
-		r->local_sums_changed = true;
+		st->sums.scrubbed += amount;
+	if (is_local(st, table))
+		st->local_sums_changed = true;
 }
 
 /* Add the row that @column yields to the sum of @table, or with @sign -1, subtract it. */
-static void count_row(struct rsm *r, unsigned int table, column_fn *column,
+static void count_row(struct storage *st, unsigned int table, column_fn *column,
 		      int64_t sign)
 {
-	int i, columns = sqlite3_preupdate_count(r->db.sql);
+	int i, columns = sqlite3_preupdate_count(st->db.sql);
 	bool scrubbed = false;
 	sqlite3_value *value;
 	struct db_value v;
 	uint64_t hash = 0;
 
 	for (i = 0; i < columns; i++) {
-		if (column(r->db.sql, i, &value) != SQLITE_OK) {
-			r->sums_failed = true;
+		if (column(st->db.sql, i, &value) != SQLITE_OK) {
+			st->sums_failed = true;
 			return;
 		}
 
 		v = db_value_of(value);
 		if (v.bytes.failed)
-			r->sums_failed = true;
+			st->sums_failed = true;
 		if (!i)
-			scrubbed = scrub_has_passed(r, table, v);
+			scrubbed = scrub_has_passed(st, table, v);
 		hash = db_hash_value(hash, i, v);
 	}
 
-	add_to_sum(r, table, scrubbed, sign * hash);
+	add_to_sum(st, table, scrubbed, sign * hash);
 }
 
 static void on_change(void *arg, sqlite3 *sql, int op, const char *schema,
 		      const char *name, sqlite3_int64 old_rowid,
 		      sqlite3_int64 new_rowid)
 {
-	struct rsm *r = arg;
+	struct storage *st = arg;
 	unsigned int n = 0;
 
-	while (rsm_table(r, n) && strcmp(rsm_table(r, n), name))
+	while (storage_table(st, n) && strcmp(storage_table(st, n), name))
 		n++;
-	if (!rsm_table(r, n))
+	if (!storage_table(st, n))
 		return;
 
 	if (op != SQLITE_INSERT)
-		count_row(r, n, sqlite3_preupdate_old, -1);
+		count_row(st, n, sqlite3_preupdate_old, -1);
 	if (op != SQLITE_DELETE)
-		count_row(r, n, sqlite3_preupdate_new, 1);
+		count_row(st, n, sqlite3_preupdate_new, 1);
 }
 
-void sums_track(struct rsm *r, bool on)
+void sums_track(struct storage *st, bool on)
 {
-	sqlite3_preupdate_hook(r->db.sql, on ? on_change : NULL, r);
+	sqlite3_preupdate_hook(st->db.sql, on ? on_change : NULL, st);
 }
 
-int sums_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
+int sums_write_row(struct storage *st, unsigned int table, sqlite3_stmt *stmt,
 		   const struct db_value *old, const struct db_value *row,
 		   int columns)
 {
 	uint64_t change = db_hash_values(row, columns);
 	int err;
 
-	err = db_bind_values(&r->db, stmt, row, columns);
+	err = db_bind_values(&st->db, stmt, row, columns);
 	if (err)
 		return err;
 
-	sums_track(r, false);
-	err = db_step(&r->db, stmt, "");
-	sums_track(r, true);
+	sums_track(st, false);
+	err = db_step(&st->db, stmt, "");
+	sums_track(st, true);
 	if (err)
 		return err;
 
 	if (old)
 		change -= db_hash_values(old, columns);
-	add_to_sum(r, table, scrub_has_passed(r, table, row[0]), change);
+	add_to_sum(st, table, scrub_has_passed(st, table, row[0]), change);
 	return 0;
 }
 
-int sums_check_tracking(struct rsm *r)
+int sums_check_tracking(struct storage *st)
 {
-	if (!r->sums_failed)
+	if (!st->sums_failed)
 		return 0;
-	return db_check_damage(&r->db) ?: rsm_nomem(r);
+	return db_check_damage(&st->db) ?: storage_nomem(st);
 }
 
-void sums_put(struct wbuf *b, const struct rsm *r, enum sums_part part)
+void sums_put(struct wbuf *b, const struct storage *st, enum sums_part part)
 {
 	unsigned int n;
 
-	for (n = 0; rsm_table(r, n); n++) {
-		enum sums_part own = is_local(r, n) ? SUMS_LOCAL :
-						      SUMS_REPLICATED;
+	for (n = 0; storage_table(st, n); n++) {
+		enum sums_part own = is_local(st, n) ? SUMS_LOCAL :
+						       SUMS_REPLICATED;
 
-		if (!(part & own) || !r->sums.table[n])
+		if (!(part & own) || !st->sums.table[n])
 			continue;
 		put_num(b, n, 1);
-		put_num(b, r->sums.table[n], 8);
+		put_num(b, st->sums.table[n], 8);
 	}
 }
 
@@ -144,12 +144,12 @@ bool sums_get(struct rbuf b, struct sums *sums)
 	return !b.failed;
 }
 
-int sums_mismatch(struct rsm *r, unsigned int table)
+int sums_mismatch(struct storage *st, unsigned int table)
 {
-	return kit_fail(r->loop, -EUCLEAN,
+	return kit_fail(st->loop, -EUCLEAN,
 			"%s is corrupt: the table %s does not have the rows "
 			"that were written",
-			r->db.path, rsm_table(r, table));
+			st->db.path, storage_table(st, table));
 }
 
 int sums_scan(struct db *db, const char *table, uint64_t *sum)
@@ -176,34 +176,35 @@ int sums_scan(struct db *db, const char *table, uint64_t *sum)
 	return ret;
 }
 
-int sums_recount(struct rsm *r)
+int sums_recount(struct storage *st)
 {
 	unsigned int n;
 	int err;
 
-	r->sums = (struct sums){};
-	for (n = 0; rsm_table(r, n); n++) {
-		err = sums_scan(&r->db, rsm_table(r, n), &r->sums.table[n]);
+	st->sums = (struct sums){};
+	for (n = 0; storage_table(st, n); n++) {
+		err = sums_scan(&st->db, storage_table(st, n),
+				&st->sums.table[n]);
 		if (err)
 			return err;
 	}
 
-	scrub_restart_table(r);
+	scrub_restart_table(st);
 	return 0;
 }
 
-int sums_verify(struct rsm *r)
+int sums_verify(struct storage *st)
 {
 	unsigned int n;
 	uint64_t sum;
 	int err;
 
-	for (n = 0; rsm_table(r, n); n++) {
-		err = sums_scan(&r->db, rsm_table(r, n), &sum);
+	for (n = 0; storage_table(st, n); n++) {
+		err = sums_scan(&st->db, storage_table(st, n), &sum);
 		if (err)
 			return err;
-		if (sum != r->sums.table[n])
-			return sums_mismatch(r, n);
+		if (sum != st->sums.table[n])
+			return sums_mismatch(st, n);
 	}
 	return 0;
 }

@@ -5,7 +5,7 @@
 
 #include "port/port.h"
 
-struct rsm;
+struct storage;
 
 /* The largest quota, and the capacity of a file system of unknown size. */
 #define CAPACITY_MAX (UINT64_C(1) << 50)
@@ -36,26 +36,26 @@ struct volume {
 	bool must_truncate;
 };
 
-/* Refill the reserve file, and update @r->volume. */
-int volume_measure(struct rsm *r);
+/* Refill the reserve file, and update @st->volume. */
+int volume_measure(struct storage *st);
 
 /* Return whether a replica with @capacity has room for a second copy of this database. */
-bool volume_copy_fits(const struct rsm *r, uint64_t capacity);
+bool volume_copy_fits(const struct storage *st, uint64_t capacity);
 
 /*
  * Measure, and start the vacuum if that pays. If volume.must_truncate is set, no transaction
  * may be open. With @is_redundant, a majority has the store's data, so the damaged files that
  * were moved aside are deleted if space is short.
  */
-int volume_tick(struct rsm *r, bool is_redundant);
+int volume_tick(struct storage *st, bool is_redundant);
 
 /* volume.vacuum has expired: return a bounded number of free pages to the file system (SP6). */
-int volume_vacuum(struct rsm *r);
+int volume_vacuum(struct storage *st);
 
 /* Give the blocks of the reserve file back to the file system. */
-void volume_release_reserve(struct rsm *r);
+void volume_release_reserve(struct storage *st);
 
 /* Return whether the file system has room for the reserve file, and for as much again. */
-bool volume_has_room(struct rsm *r);
+bool volume_has_room(struct storage *st);
 
 #endif /* STORE_DISK_VOLUME_H */

@@ -41,7 +41,7 @@
 static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 			       struct roster *roster)
 {
-	const struct roster *old = &r->disk.roster;
+	const struct roster *old = &r->disk->roster;
 	const struct peer *added = roster_peer(r, name);
 	bool listed = roster_find(old, name) >= 0;
 	char names[REASON_MAX] = "";
@@ -91,7 +91,7 @@ static uint64_t index_at_request(struct rsm *r, const struct request *rq)
 	}
 
 	known = &s->roster_requests[s->nroster_requests++ % ROSTER_REQUESTS_MAX];
-	*known = (struct roster_request){ rq->client, rq->seq, r->disk.index };
+	*known = (struct roster_request){ rq->client, rq->seq, r->disk->index };
 	return known->index;
 }
 
@@ -108,7 +108,7 @@ static int propose_if_confirmed(struct rsm *r, const struct request *rq,
 		batch_explain(r, rq, STORE_WAIT,
 			      "no majority of the replicas %s has replied yet",
 			      roster->text);
-		return r->disk.index < next ? rsm_propose_no_op(r) : 0;
+		return r->disk->index < next ? rsm_propose_no_op(r) : 0;
 	}
 
 	batch_reply(r, rq, STORE_UNCOUNTED, 0);
@@ -119,7 +119,7 @@ static int propose_if_confirmed(struct rsm *r, const struct request *rq,
 static int reconfigure(struct rsm *r, const struct request *rq,
 		       const char *name, bool add)
 {
-	bool listed = roster_find(&r->disk.roster, name) >= 0;
+	bool listed = roster_find(&r->disk->roster, name) >= 0;
 	const struct peer *member = roster_peer(r, name);
 	bool retry = rq->flags & STORE_RETRY;
 	bool done = add ? listed : !listed;
@@ -139,7 +139,7 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 
 	/* An earlier attempt has made the change. */
 	if (done && retry) {
-		batch_explain(r, rq, STORE_OK, "%s", r->disk.roster.text);
+		batch_explain(r, rq, STORE_OK, "%s", r->disk->roster.text);
 		return 0;
 	}
 
@@ -193,7 +193,7 @@ static bool waits_for_hello(struct rsm *r, const struct request *rq)
 /* Return the highest number that this store is known to have reached. */
 static uint64_t highest_number(const struct rsm *r)
 {
-	uint64_t highest = MAX(r->disk.index, r->disk.roster.origin.number);
+	uint64_t highest = MAX(r->disk->index, r->disk->roster.origin.number);
 	const struct peer *p;
 
 	if (r->ops->highest)
@@ -232,9 +232,9 @@ static const char *force_refusal(const struct rsm *r)
 	if (status_voter_is_full(r))
 		return "another replica only lacks disk space: free some, or "
 		       "stop it";
-	if (!r->disk.term)
+	if (!r->disk->term)
 		return "its disk is empty";
-	if (best && disk_newer(&best->disk, &r->disk))
+	if (best && disk_newer(&best->disk, r->disk))
 		return "another replica has a more recent disk";
 	return NULL;
 }
@@ -245,8 +245,8 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 {
 	bool is_target = !strcmp(name, r->name);
 	bool retry = rq->flags & STORE_RETRY;
-	bool done = r->disk.parent && !strcmp(name, r->disk.roster.text) &&
-		    r->disk.roster.origin.number == number;
+	bool done = r->disk->parent && !strcmp(name, r->disk->roster.text) &&
+		    r->disk->roster.origin.number == number;
 	const struct peer *target = roster_peer(r, name);
 	const char *refusal;
 	int err;
@@ -393,16 +393,16 @@ static int create(struct rsm *r, const struct request *rq,
 
 static void get_origin(struct rsm *r, const struct request *rq)
 {
-	store_put_origin(&r->result, &r->disk.roster.origin);
+	store_put_origin(&r->result, &r->disk->roster.origin);
 	put_num(&r->result, highest_number(r), 8);
-	put_num(&r->result, r->disk.quota, 8);
+	put_num(&r->result, r->disk->quota, 8);
 	put_num(&r->result, space_capacity(r), 8);
 	batch_reply(r, rq, STORE_OK, 0);
 }
 
 static int set_origin(struct rsm *r, const struct request *rq, struct rbuf args)
 {
-	struct roster roster = r->disk.roster;
+	struct roster roster = r->disk->roster;
 	struct store_origin expected;
 
 	store_get_origin(&args, &expected);
@@ -413,12 +413,12 @@ static int set_origin(struct rsm *r, const struct request *rq, struct rbuf args)
 	}
 
 	/* An earlier attempt has made the change, which is durable by now. */
-	if (store_origin_equal(&r->disk.roster.origin, &roster.origin)) {
+	if (store_origin_equal(&r->disk->roster.origin, &roster.origin)) {
 		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}
 
-	if (!store_origin_equal(&r->disk.roster.origin, &expected)) {
+	if (!store_origin_equal(&r->disk->roster.origin, &expected)) {
 		batch_explain(r, rq, STORE_REFUSED,
 			      "another command is recovering store %s",
 			      r->store);
@@ -472,14 +472,14 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 		return 0;
 	}
 
-	if (quota == r->disk.quota &&
-	    r->disk.commit_index >= r->space.quota_index) {
+	if (quota == r->disk->quota &&
+	    r->disk->commit_index >= r->space.quota_index) {
 		batch_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}
 
 	batch_reply(r, rq, STORE_UNCOUNTED, 0);
-	if (quota == r->disk.quota)
+	if (quota == r->disk->quota)
 		return 0;
 	quota = htobe64(quota);
 	return rsm_propose(r, ENTRY_QUOTA, &quota, sizeof(quota));

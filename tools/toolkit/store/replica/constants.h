@@ -5,7 +5,6 @@
 
 #include "client/protocol.h"
 
-#define REPLICA_NAME_MAX GROUP_LABEL_MAX
 /* Replicas and spares in one group. */
 #define PEERS_MAX 16
 /* The size of a text that says what the replica waits for. */

@@ -9,10 +9,10 @@
 #include "consensus/failover.h"
 #include "consensus/feed.h"
 #include "disk/log.h"
+#include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/stamp.h"
 #include "port/port.h"
-#include "replica/constants.h"
 
 /* A replica that has been silent for so many ticks is not live. */
 #define SILENT_TICKS 3

@@ -65,18 +65,18 @@ static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 	/* Even a write of no bytes inserts a row. */
 	do {
 		g->piece = get_bytes(&rest, MIN(rest.len, PIECE));
-		g->error =
-			db_step(&g->rsm->db, g->rows, "nb", g->saved, g->piece);
+		g->error = db_step(&g->rsm->storage.db, g->rows, "nb", g->saved,
+				   g->piece);
 	} while (rest.len && !g->error);
 
-	g->rsm->batch_bytes += len;
+	g->rsm->storage.batch_bytes += len;
 	return len;
 }
 
 /* Move @g->piece to the next row, or set @g->at_end. */
 static void next_piece(struct gsock_replica *g)
 {
-	int found = db_step(&g->rsm->db, g->rows, "");
+	int found = db_step(&g->rsm->storage.db, g->rows, "");
 
 	if (found <= 0) {
 		g->error = found;
@@ -111,7 +111,7 @@ static int prepare_stream(struct gsock_replica *g, const char *sql)
 	g->piece = rbuf_of(NULL, 0);
 	g->at_end = false;
 	g->error = 0;
-	return db_prepare(&g->rsm->db, sql, &g->rows);
+	return db_prepare(&g->rsm->storage.db, sql, &g->rows);
 }
 
 /* Open the stream with @mode, and pass it to the program's @callback. */
@@ -141,7 +141,7 @@ static int save_snapshot(struct gsock_replica *g)
 
 	g->saved = rsm_index(g->rsm);
 	g->may_have_shrunk = false;
-	err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
+	err = db_exec(&g->rsm->storage.db, "DELETE FROM snapshot", "");
 	if (err)
 		return err;
 
@@ -226,7 +226,7 @@ static int replay_row(struct gsock_replica *g, sqlite3_stmt *row)
 static int program_changed(struct rsm *r, long long index)
 {
 	/* It is the logged result that is wrong, and the replica waits for its refill. */
-	if (r->stamp.damaged == DAMAGE_OUTVOTED)
+	if (r->storage.stamp.damaged == DAMAGE_OUTVOTED)
 		return machine_outvoted(r, index);
 
 	r->stopped = true;
@@ -235,7 +235,7 @@ static int program_changed(struct rsm *r, long long index)
 			"the program has changed, or is not deterministic. Run "
 			"the former program, and close its replica; see "
 			"gsock-replica(3)",
-			r->db.path, index);
+			r->storage.db.path, index);
 }
 
 /*
@@ -250,7 +250,7 @@ static int replay_rows(struct gsock_replica *g, sqlite3_stmt *log,
 	bool forced = r->flags & GSOCK_REPLICA_FORCE_REPLAY;
 	int found, ret;
 
-	found = db_step(&r->db, log, "n", g->saved);
+	found = db_step(&r->storage.db, log, "n", g->saved);
 	while (found > 0) {
 		ret = replay_row(g, log);
 		if (ret < 0)
@@ -260,7 +260,7 @@ static int replay_rows(struct gsock_replica *g, sqlite3_stmt *log,
 		if (ret)
 			*differs = true;
 
-		found = db_step(&r->db, log, "");
+		found = db_step(&r->storage.db, log, "");
 	}
 	return found;
 }
@@ -272,7 +272,7 @@ static int replay(struct gsock_replica *g)
 	bool differs = false;
 	int err;
 
-	err = db_prepare(&g->rsm->db,
+	err = db_prepare(&g->rsm->storage.db,
 			 "SELECT idx, data, result FROM log"
 			 " WHERE idx > ? AND kind = 0 AND rejection = 0",
 			 &log);
@@ -294,7 +294,8 @@ static int load(void *arg, sqlite3 *sql)
 	uint64_t next; /* the first index after the snapshot; 0 without a snapshot */
 	int err;
 
-	err = db_num(&g->rsm->db, &next, "SELECT idx + 1 FROM snapshot", "");
+	err = db_num(&g->rsm->storage.db, &next, "SELECT idx + 1 FROM snapshot",
+		     "");
 	if (err)
 		return err;
 
@@ -369,9 +370,10 @@ static int migrate(void *arg, sqlite3 *sql, unsigned int version)
 	int err;
 
 	/* The table is empty before a transfer, which brings a state of its own. */
-	if (sql != g->rsm->db.sql)
+	if (sql != g->rsm->storage.db.sql)
 		return 0;
-	err = db_num(&g->rsm->db, &has_state, "SELECT 1 FROM snapshot", "");
+	err = db_num(&g->rsm->storage.db, &has_state, "SELECT 1 FROM snapshot",
+		     "");
 	if (err || !has_state)
 		return err;
 
@@ -494,9 +496,9 @@ static void save_before_close(struct gsock_replica *g)
 		return;
 
 	/* After a failure, closing the database rolls the transaction back. */
-	if (log_begin(r) || save_snapshot(g) < 0)
+	if (log_begin(&r->storage) || save_snapshot(g) < 0)
 		return;
-	log_commit(r);
+	log_commit(&r->storage);
 }
 
 void gsock_replica_close(struct gsock_replica *g)

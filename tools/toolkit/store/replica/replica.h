@@ -31,13 +31,8 @@
 #include "consensus/failover.h"
 #include "consensus/follow.h"
 #include "consensus/sequencer.h"
-#include "db/db.h"
-#include "disk/log.h"
 #include "disk/roster.h"
-#include "disk/scrub.h"
-#include "disk/stamp.h"
-#include "disk/sums.h"
-#include "disk/volume.h"
+#include "disk/storage.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/constants.h"
@@ -49,6 +44,8 @@
 #include "service/space.h"
 #include "state/damage.h"
 
+struct disk;
+struct entry;
 struct gsock_loop;
 struct install;
 struct kit_sock;
@@ -78,36 +75,12 @@ struct rsm {
 	struct store_group group;
 	char store[GROUP_NAME_MAX + 1];
 	char name[REPLICA_NAME_MAX + 1];
-	char *dir;
 	uint64_t retain;
 	uint32_t flags;
 
-	/* log.c */
-	struct db db;
-	sqlite3_stmt *sql[SQL_COUNT];
-	struct disk disk; /* includes the open transaction */
-	uint64_t saved_commit_index; /* disk.commit_index, as last written */
-	uint64_t first; /* the index of the oldest entry */
-	uint64_t log_bytes; /* in the commands and results of the log */
-	uint64_t batch_bytes; /* likewise in the open transaction, with snapshots */
-	bool batch; /* a transaction is open, and replies wait for it */
-	struct wbuf result; /* of the last command or request */
-
-	/* stamp.c */
-	int stamp_fd;
-	struct stamp stamp; /* as last read or written */
-	uint64_t stamp_identity; /* of the file; differs from stamp.identity in a copy */
-	bool stamp_failed; /* the last write has failed */
-
-	/* sums.c */
-	struct sums sums; /* includes the open transaction */
-	struct wbuf encoded_sums; /* for the last entry */
-	bool local_sums_changed; /* since log_save() */
-	bool sums_failed; /* a change of a row could not be counted */
-
-	/* scrub.c and damage.c */
-	struct scrub scrub;
-	struct damage damage;
+	/* disk/ */
+	struct storage storage;
+	struct disk *disk; /* short for &storage.disk, which every rule reads */
 
 	/* rsm.c */
 	struct kit_sock *sock;
@@ -160,13 +133,13 @@ struct rsm {
 	/* readers.c */
 	struct readers readers;
 
-	/* version.c, space.c and volume.c */
-	unsigned int ntables; /* of ops->tables, so many exist in this version */
+	/* apply.c, version.c, space.c and consensus/damage.c */
 	bool upgrading; /* an ENTRY_VERSION was proposed since the last tick */
 	const struct entry *call; /* the ENTRY_CALL that is being applied */
 	struct rejection rejection; /* of the request that is being executed */
 	struct space space;
-	struct volume volume;
+	struct damage damage;
+	struct wbuf result; /* of the last command or request */
 
 	/* snapshot.c and install.c */
 	LIST_HEAD(, snapshot) snapshots;
@@ -176,6 +149,19 @@ struct rsm {
 
 #define for_each_peer(p, r) \
 	for (p = (r)->peers; p < (r)->peers + (r)->npeers; p++)
+
+/* Return what the disk has to know of the state machine @ops. */
+static inline struct schema rsm_schema(const struct rsm_ops *ops)
+{
+	return (struct schema){
+		.type = ops->type,
+		.sql = ops->schema,
+		.tables = ops->tables,
+		.local_tables = ops->local_tables,
+		.version = ops->version,
+		.min_version = ops->min_version,
+	};
+}
 
 static inline int rsm_nomem(struct rsm *r)
 {
@@ -197,19 +183,7 @@ static inline bool rsm_term_is_open(const struct rsm *r)
 /* Return whether this replica's own disk is a voter. */
 static inline bool rsm_votes(const struct rsm *r)
 {
-	return roster_lists(&r->disk.roster, r->name, r->disk.disk_id);
-}
-
-/* Return the name of the table with the number @n in a snapshot, or NULL. */
-static inline const char *rsm_table(const struct rsm *r, unsigned int n)
-{
-	if (n == TABLE_LOG)
-		return "log";
-	if (n == TABLE_TERMS)
-		return "terms";
-	if (n - TABLE_STATE_MACHINE >= r->ntables)
-		return NULL;
-	return r->ops->tables[n - TABLE_STATE_MACHINE];
+	return roster_lists(&r->disk->roster, r->name, r->disk->disk_id);
 }
 
 #endif /* STORE_REPLICA_H */

@@ -37,7 +37,7 @@ static bool can_execute(const struct rsm *r, const struct request *rq)
 	switch (rq->type) {
 	case STORE_STALE:
 		return (r->phase == CLOSED || r->phase == SERVING) &&
-		       r->disk.term;
+		       r->disk->term;
 	case STORE_POLL:
 		return r->phase == SERVING;
 	default:
@@ -49,7 +49,7 @@ static bool can_execute(const struct rsm *r, const struct request *rq)
 static bool is_unknown(const struct rsm *r, const struct request *rq)
 {
 	/* A newer client may use what is unknown here, and must be told so. */
-	if (rq->version.format > r->disk.version.format)
+	if (rq->version.format > r->disk->version.format)
 		return false;
 	return rq->type < STORE_WRITE || rq->type > STORE_ADMIN ||
 	       rq->flags & ~STORE_FLAGS;
@@ -162,7 +162,7 @@ static int reply_to_survey(struct rsm *r, struct request *rq)
 
 	rq->type = STORE_STALE;
 	if (can_execute(r, rq))
-		batch_reply(r, rq, STORE_OK, r->disk.index);
+		batch_reply(r, rq, STORE_OK, r->disk->index);
 	else
 		status_decline(r, rq);
 	return batch_flush_if_full(r);

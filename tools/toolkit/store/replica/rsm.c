@@ -31,6 +31,7 @@
 #include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "disk/volume.h"
 #include "port/port.h"
@@ -92,7 +93,7 @@ static void disconnect(struct rsm *r)
 	kit_timer_stop(r->loop, &r->absence);
 	kit_timer_stop(r->loop, &r->ack_delay);
 	kit_timer_stop(r->loop, &r->failover.timer);
-	kit_timer_stop(r->loop, &r->volume.vacuum);
+	kit_timer_stop(r->loop, &r->storage.volume.vacuum);
 }
 
 static enum role current_role(const struct rsm *r)
@@ -122,12 +123,12 @@ static void report_changes(struct rsm *r)
 static void stop(struct rsm *r, int err)
 {
 	disconnect(r);
-	scrub_stop(r);
+	scrub_stop(&r->storage);
 	r->stopped = true;
 	snprintf(r->wait_reason, sizeof(r->wait_reason), "%s",
 		 gsock_loop_error(r->loop));
-	if (r->db.sql)
-		sqlite3_exec(r->db.sql, "ROLLBACK", NULL, NULL, NULL);
+	if (r->storage.db.sql)
+		sqlite3_exec(r->storage.db.sql, "ROLLBACK", NULL, NULL, NULL);
 	r->ops->changed(r->arg, err);
 }
 
@@ -223,7 +224,7 @@ static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
 	err = ack_receive(r, p, b);
 
 	/* Unless that costs a commit, serve the polls before the calls that follow. */
-	if (err || r->batch || LIST_EMPTY(&r->polls.head))
+	if (err || r->storage.batch || LIST_EMPTY(&r->polls.head))
 		return err;
 	return commit_and_settle(r);
 }
@@ -296,8 +297,8 @@ static int take_message(struct rsm *r, struct peer *p,
 
 	/* A joiner with a version that never became durable must not stop the open term (U3). */
 	if (type == STORE_VOTE &&
-	    !store_version_within(version, compat_newest(r)) &&
-	    store == r->disk.id && term_vote_is_outdated(r, b))
+	    !store_version_within(version, compat_newest(&r->storage)) &&
+	    store == r->disk->id && term_vote_is_outdated(r, b))
 		return term_send_open(r, p);
 
 	if (!is_unversioned(type)) {
@@ -502,12 +503,12 @@ static int tend_volume(struct rsm *r)
 	if (r->phase == SERVING)
 		r->damage.was_full = false;
 
-	if (r->volume.must_truncate) {
+	if (r->storage.volume.must_truncate) {
 		err = batch_flush(r);
 		if (err)
 			return err;
 	}
-	return volume_tick(r, rsm_votes(r) && roster_settled(r));
+	return volume_tick(&r->storage, rsm_votes(r) && roster_settled(r));
 }
 
 static void tick_timer(struct kit_timer *timer)
@@ -534,8 +535,8 @@ static void tick_timer(struct kit_timer *timer)
 	}
 
 	/* A damaged replica that is joining again has closed its database. */
-	if (r->db.sql)
-		err = db_check_files(&r->db);
+	if (r->storage.db.sql)
+		err = db_check_files(&r->storage.db);
 	if (!err)
 		err = tend_volume(r);
 	if (!err)
@@ -579,7 +580,7 @@ static void ack_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, ack_delay);
 
-	if (r->acked != r->disk.index && !r->suspended)
+	if (r->acked != r->disk->index && !r->suspended)
 		r->must_ack = true;
 	rsm_settle(r, 0);
 }
@@ -599,17 +600,17 @@ static void probe_timer(struct kit_timer *timer)
 
 static void scrub_timer(struct kit_timer *timer)
 {
-	struct rsm *r = container_of(timer, struct rsm, scrub.timer);
-	bool demanded = r->scrub.demand == SCRUB_DEMANDED;
+	struct rsm *r = container_of(timer, struct rsm, storage.scrub.timer);
+	bool demanded = r->storage.scrub.demand == SCRUB_DEMANDED;
 	int ret;
 
-	scrub_schedule_step(r);
+	scrub_schedule_step(&r->storage);
 
 	/* A transfer has a transaction open, and may yet be rolled back. */
 	if (r->install)
 		return;
 
-	ret = scrub_step(r);
+	ret = scrub_step(&r->storage);
 	if (ret > 0)
 		return;
 
@@ -621,9 +622,9 @@ static void scrub_timer(struct kit_timer *timer)
 
 static void vacuum_timer(struct kit_timer *timer)
 {
-	struct rsm *r = container_of(timer, struct rsm, volume.vacuum);
+	struct rsm *r = container_of(timer, struct rsm, storage.volume.vacuum);
 
-	rsm_settle(r, volume_vacuum(r));
+	rsm_settle(r, volume_vacuum(&r->storage));
 }
 
 static void readers_timer(struct kit_timer *timer)
@@ -649,8 +650,8 @@ static void init_timers(struct rsm *r)
 	r->deferral.fn = deferral_timer;
 	r->ack_delay.fn = ack_timer;
 	r->failover.timer.fn = probe_timer;
-	r->scrub.timer.fn = scrub_timer;
-	r->volume.vacuum.fn = vacuum_timer;
+	r->storage.scrub.timer.fn = scrub_timer;
+	r->storage.volume.vacuum.fn = vacuum_timer;
 	r->readers.turn.fn = readers_timer;
 }
 
@@ -679,8 +680,8 @@ static int configure(struct rsm *r, const struct gsock_replica_config *config)
 				"letters, digits and characters of '._-'",
 				name, REPLICA_NAME_MAX);
 
-	r->dir = sqlite3_mprintf("%s", config->dir);
-	if (!r->dir)
+	r->storage.dir = sqlite3_mprintf("%s", config->dir);
+	if (!r->storage.dir)
 		return rsm_nomem(r);
 
 	strcpy(r->name, name);
@@ -703,7 +704,14 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->loop = loop;
 	r->ops = ops;
 	r->arg = arg;
-	r->stamp_fd = -1;
+	r->storage = (struct storage){
+		.loop = loop,
+		.schema = rsm_schema(ops),
+		.store = r->store,
+		.name = r->name,
+		.stamp_fd = -1,
+	};
+	r->disk = &r->storage.disk;
 	init_timers(r);
 	readers_init(r);
 
@@ -734,10 +742,10 @@ void rsm_free(struct rsm *r)
 		return;
 
 	disconnect(r);
-	log_close(r, false);
+	log_close(&r->storage, false);
 
-	sqlite3_free(r->dir);
-	free(r->encoded_sums.data);
+	sqlite3_free(r->storage.dir);
+	free(r->storage.encoded_sums.data);
 	free(r->result.data);
 	free(r->replies.data);
 	free(r->waiters.data);
@@ -753,8 +761,8 @@ int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
 		  const struct db_value *old, const struct db_value *row,
 		  int columns)
 {
-	return sums_write_row(r, TABLE_STATE_MACHINE + table, stmt, old, row,
-			      columns);
+	return sums_write_row(&r->storage, TABLE_STATE_MACHINE + table, stmt,
+			      old, row, columns);
 }
 
 uint64_t rsm_retain(const struct rsm *r)
@@ -788,27 +796,27 @@ bool rsm_serves_reader(const struct rsm *r)
 
 uint64_t rsm_index(const struct rsm *r)
 {
-	return r->disk.index;
+	return r->disk->index;
 }
 
 uint64_t rsm_first(const struct rsm *r)
 {
-	return r->first;
+	return r->storage.first;
 }
 
 uint64_t rsm_commit_index(const struct rsm *r)
 {
-	return r->disk.commit_index;
+	return r->disk->commit_index;
 }
 
 unsigned int rsm_version(const struct rsm *r)
 {
-	return r->disk.version.machine;
+	return r->disk->version.machine;
 }
 
 uint64_t rsm_capacity(const struct rsm *r)
 {
-	return r->volume.capacity;
+	return r->storage.volume.capacity;
 }
 
 uint64_t rsm_received(const struct rsm *r)

@@ -8,6 +8,7 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "disk/stamp.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -137,7 +138,7 @@ static int load_copy(struct source *source, struct gsock_loop *loop,
 		     const char *scratch, unsigned int number,
 		     const struct rsm_ops *ops)
 {
-	char *schema = log_schema(ops);
+	char *schema = log_schema(ops->schema);
 	int err;
 
 	if (!schema)
@@ -161,8 +162,8 @@ static bool has_schema_of_program(struct source *source)
 static int check_version(struct source *source, const struct rsm_ops *ops)
 {
 	struct store_version version = store_version_of(source->version);
-	struct rsm *r;
-	int err;
+	const struct storage st = { .loop = source->db.loop,
+				    .schema = rsm_schema(ops) };
 
 	if (!source->version)
 		return 0;
@@ -170,14 +171,7 @@ static int check_version(struct source *source, const struct rsm_ops *ops)
 	if (source->is_program)
 		version.machine = ops->version;
 
-	r = calloc(1, sizeof(*r));
-	if (!r)
-		return kit_fail(source->db.loop, -ENOMEM, "out of memory");
-	r->loop = source->db.loop;
-	r->ops = ops;
-	err = compat_check(r, source->dir, version);
-	free(r);
-	return err;
+	return compat_check(&st, source->dir, version);
 }
 
 int source_open(struct source *source, struct gsock_loop *loop, const char *dir,

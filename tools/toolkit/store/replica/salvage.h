@@ -80,7 +80,7 @@ extern const struct rsm_ops program_ops;
 int source_open(struct source *source, struct gsock_loop *loop, const char *dir,
 		const char *scratch, unsigned int number,
 		const struct rsm_ops *ops);
-/* Return 1 if @table, with the number @n of rsm_table(), adds up to its sum; 0; or an error. */
+/* Return 1 if @table, with the number @n of storage_table(), adds up to its sum; 0; or an error. */
 int source_has_table(struct source *source, const char *table, unsigned int n);
 
 /* Return whether @a is more recent than @b. */

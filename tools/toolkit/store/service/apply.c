@@ -20,13 +20,13 @@
 /* A roster takes effect as soon as it is logged (R8). */
 static int apply_roster(struct rsm *r, struct rbuf data)
 {
-	struct disk *d = &r->disk;
+	struct disk *d = r->disk;
 	struct roster roster;
 	int err;
 
 	roster_get(&data, &roster);
 	if (!rbuf_done(&data) || !roster_voters(&roster))
-		return log_fail_corrupt(r);
+		return log_fail_corrupt(&r->storage);
 
 	err = origin_apply(r, &roster.origin);
 	if (err)
@@ -38,7 +38,7 @@ static int apply_roster(struct rsm *r, struct rbuf data)
 	/* The next change waits for this one to be durable, so acknowledge now. */
 	r->must_ack = true;
 	r->replacing = false;
-	return log_save(r);
+	return log_save(&r->storage);
 }
 
 /* Delete the entries before the index in @data. */
@@ -47,7 +47,7 @@ static int apply_compaction(struct rsm *r, struct rbuf data)
 	uint64_t first = get_num(&data, 8);
 
 	/* Another proposal may have deleted these entries already. */
-	if (first <= r->first || first >= r->disk.index)
+	if (first <= r->storage.first || first >= r->disk->index)
 		return 0;
 	return machine_compact(r, first);
 }
@@ -58,7 +58,8 @@ static int check_retry(struct rsm *r, const struct entry *e)
 	uint64_t index;
 	int err;
 
-	err = log_find_call(r, e->search_from, e->client, e->seq, &index);
+	err = log_find_call(&r->storage, e->search_from, e->client, e->seq,
+			    &index);
 	if (err)
 		return err;
 	if (index) {
@@ -70,7 +71,8 @@ static int check_retry(struct rsm *r, const struct entry *e)
 	 * The entry may have been deleted, so the outcome is unknown. After a rollback,
 	 * the next retry might not search far enough back.
 	 */
-	if (e->search_from < r->first || e->search_from > r->disk.index)
+	if (e->search_from < r->storage.first ||
+	    e->search_from > r->disk->index)
 		r->rejection.reason = STORE_EXPIRED;
 	return 0;
 }
@@ -118,7 +120,7 @@ static int run_entry(struct rsm *r, uint64_t index, const struct entry *e)
 	case ENTRY_QUOTA:
 		return space_apply_quota(r, e->data);
 	default:
-		return log_fail_unknown(r, e->kind);
+		return log_fail_unknown(&r->storage, e->kind);
 	}
 }
 
@@ -128,7 +130,7 @@ int apply_entry(struct rsm *r, const struct entry *e)
 	struct wbuf *result = &r->result;
 	int err;
 
-	err = log_advance(r, index, e->term);
+	err = log_advance(&r->storage, index, e->term);
 	if (err)
 		return err;
 
@@ -141,6 +143,6 @@ int apply_entry(struct rsm *r, const struct entry *e)
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)
 		result->len = GSOCK_CALL_MAX + 1;
-	return log_append(r, e, r->rejection.reason,
+	return log_append(&r->storage, e, r->rejection.reason,
 			  rbuf_of(result->data, result->len));
 }

@@ -54,14 +54,14 @@ static enum store_status result_status(const struct rsm *r,
 /* Return the commit index if it is known to lie in the current term, or else 0. */
 static uint64_t commit_index_in_term(const struct rsm *r)
 {
-	return disk_roster_is_durable(&r->disk) ? r->disk.commit_index : 0;
+	return disk_roster_is_durable(r->disk) ? r->disk->commit_index : 0;
 }
 
 void batch_reply_at(struct rsm *r, const struct request *rq,
 		    enum store_status status, uint64_t index, uint64_t hash)
 {
 	struct queued_reply head = { .to = rq->from };
-	int position = roster_find(&r->disk.roster, r->name);
+	int position = roster_find(&r->disk->roster, r->name);
 	struct wbuf *b = &r->replies;
 	size_t start = b->len;
 	bool has_text;
@@ -84,9 +84,9 @@ void batch_reply_at(struct rsm *r, const struct request *rq,
 	}
 	put_num(b, status, 1);
 	put_num(b, position < 0 ? 0 : position, 1);
-	put_num(b, roster_voters(&r->disk.roster), 1);
+	put_num(b, roster_voters(&r->disk->roster), 1);
 	put_num(b, rsm_store(r), 8);
-	put_num(b, r->disk.term, 8);
+	put_num(b, r->disk->term, 8);
 	put_num(b, index, 8);
 	put_num(b, commit_index_in_term(r), 8);
 	put_num(b, hash, 8);
@@ -108,7 +108,7 @@ void batch_reply_at(struct rsm *r, const struct request *rq,
 void batch_reply(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index)
 {
-	batch_reply_at(r, rq, status, index, r->disk.hash);
+	batch_reply_at(r, rq, status, index, r->disk->hash);
 }
 
 void batch_explain(struct rsm *r, const struct request *rq,
@@ -168,8 +168,8 @@ static size_t send_reply(struct rsm *r, size_t at)
 
 int batch_commit(struct rsm *r)
 {
-	uint64_t began_at = r->batch_bytes ? kit_now(r->loop) : 0;
-	int err = log_commit(r);
+	uint64_t began_at = r->storage.batch_bytes ? kit_now(r->loop) : 0;
+	int err = log_commit(&r->storage);
 
 	if (began_at)
 		lag_note_commit(r, kit_now(r->loop) - began_at);
@@ -200,7 +200,8 @@ int batch_flush(struct rsm *r)
 int batch_flush_if_full(struct rsm *r)
 {
 	/* The log and the state each have the bytes, and both pass through the WAL. */
-	bool fills_wal = 2 * r->batch_bytes > r->volume.wal_limit;
+	bool fills_wal = 2 * r->storage.batch_bytes >
+			 r->storage.volume.wal_limit;
 
 	if (r->replies.len > REPLIES_MAX || fills_wal)
 		return batch_flush(r);

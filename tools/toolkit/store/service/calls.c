@@ -31,7 +31,7 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 			   uint64_t hash)
 {
 	/* Until all founders have a term, the store could be created again (R6). */
-	bool established = r->saved_commit_index != 0;
+	bool established = r->storage.saved_commit_index != 0;
 
 	/* The client counts the replies of the voters, and waits for the sequencer's. */
 	if (!rsm_votes(r) && !rq->query)
@@ -51,20 +51,21 @@ static void reply_rejected(struct rsm *r, const struct request *rq,
 	put_num(&r->result, r->rejection.number, 8);
 
 	if (as_voter)
-		reply_as_voter(r, rq, STORE_REJECTED, r->disk.index,
-			       r->disk.hash);
+		reply_as_voter(r, rq, STORE_REJECTED, r->disk->index,
+			       r->disk->hash);
 	else
-		batch_reply(r, rq, STORE_REJECTED, r->disk.index);
+		batch_reply(r, rq, STORE_REJECTED, r->disk->index);
 }
 
 /* Reply with the result of the earlier attempt of @rq that was executed. */
 static int reply_from_log(struct rsm *r, const struct request *rq)
 {
-	sqlite3_stmt *row = r->sql[SQL_FIND];
+	sqlite3_stmt *row = r->storage.sql[SQL_FIND];
 	struct rbuf result;
 	int found;
 
-	found = db_step(&r->db, row, "nnn", rq->since + 1, rq->client, rq->seq);
+	found = db_step(&r->storage.db, row, "nnn", rq->since + 1, rq->client,
+			rq->seq);
 	if (found < 0)
 		return found;
 
@@ -87,7 +88,7 @@ static int reply_from_log(struct rsm *r, const struct request *rq)
 static int write_call(struct rsm *r, const struct request *rq)
 {
 	const struct entry entry = {
-		.term = r->disk.term,
+		.term = r->disk->term,
 		.kind = ENTRY_CALL,
 		.client = rq->client,
 		.seq = rq->seq,
@@ -101,7 +102,7 @@ static int write_call(struct rsm *r, const struct request *rq)
 	err = space_make_room(r, &entry);
 	if (err)
 		return err;
-	err = log_begin(r);
+	err = log_begin(&r->storage);
 	if (err)
 		return err;
 	err = apply_entry(r, &entry);
@@ -113,7 +114,7 @@ static int write_call(struct rsm *r, const struct request *rq)
 	if (r->rejection.reason)
 		reply_rejected(r, rq, true);
 	else
-		reply_as_voter(r, rq, STORE_OK, r->disk.index, r->disk.hash);
+		reply_as_voter(r, rq, STORE_OK, r->disk->index, r->disk->hash);
 	return 0;
 }
 
@@ -122,7 +123,7 @@ int calls_query(struct rsm *r, const struct request *rq)
 	int err;
 
 	/* One transaction for the batch is cheaper than one for each statement. */
-	err = log_begin(r);
+	err = log_begin(&r->storage);
 	if (err || rq->type == STORE_PING)
 		return err;
 
@@ -141,9 +142,9 @@ static int read_call(struct rsm *r, const struct request *rq)
 
 	/* Any one replica can serve a stale read, even a spare. */
 	if (rq->type == STORE_STALE)
-		batch_reply(r, rq, STORE_OK, r->disk.index);
+		batch_reply(r, rq, STORE_OK, r->disk->index);
 	else
-		reply_as_voter(r, rq, STORE_OK, r->disk.index, r->disk.hash);
+		reply_as_voter(r, rq, STORE_OK, r->disk->index, r->disk->hash);
 	return 0;
 }
 

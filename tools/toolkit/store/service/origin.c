@@ -26,7 +26,7 @@
 
 static const struct store_origin *origin_of(const struct rsm *r)
 {
-	return &r->disk.roster.origin;
+	return &r->disk->roster.origin;
 }
 
 /* ---- the log ---- */
@@ -38,7 +38,7 @@ bool origin_renumbers(const struct rsm *r, const struct store_origin *next)
 
 uint64_t origin_next_index(const struct rsm *r, const struct entry *entry)
 {
-	uint64_t index = r->disk.index + 1;
+	uint64_t index = r->disk->index + 1;
 	struct rbuf data = entry->data;
 	struct roster roster;
 
@@ -77,7 +77,7 @@ int origin_apply(struct rsm *r, const struct store_origin *next)
 		return 0;
 
 	/* A log has no gaps, and no call of the former store is repeated in this one. */
-	return machine_compact(r, r->disk.index);
+	return machine_compact(r, r->disk->index);
 }
 
 /* ---- the requests of clients ---- */
@@ -101,7 +101,7 @@ bool origin_holds_back(const struct rsm *r, const struct request *rq,
 int origin_includes(struct rsm *r, const struct store_position *seen,
 		    bool *includes)
 {
-	uint64_t end = r->disk.index;
+	uint64_t end = r->disk->index;
 	int err;
 
 	/*
@@ -109,8 +109,8 @@ int origin_includes(struct rsm *r, const struct store_position *seen,
 	 * term. A store that was rolled back goes on in another term, so its
 	 * log does not pass for the client's when it has grown again (N3).
 	 */
-	if (seen->term && seen->term != r->disk.term) {
-		err = db_num(&r->db, &end,
+	if (seen->term && seen->term != r->disk->term) {
+		err = db_num(&r->storage.db, &end,
 			     "SELECT (SELECT min(idx) - 1 FROM terms"
 			     " WHERE idx > t.idx) FROM terms t WHERE term = ?",
 			     "n", seen->term);

@@ -82,7 +82,7 @@ static int try_poll(struct rsm *r, struct poll *poll)
 	if (!ready)
 		return 0;
 
-	batch_reply(r, &poll->request, STORE_OK, r->disk.commit_index);
+	batch_reply(r, &poll->request, STORE_OK, r->disk->commit_index);
 	drop_poll(r, poll);
 	return batch_flush_if_full(r);
 }
@@ -207,7 +207,7 @@ int polls_hold(struct rsm *r, const struct request *rq)
 
 	/* A result need not wait for the commit of the calls that follow. */
 	err = try_poll(r, poll);
-	if (err || r->batch)
+	if (err || r->storage.batch)
 		return err;
 	return batch_flush(r);
 }

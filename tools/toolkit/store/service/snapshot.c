@@ -14,6 +14,7 @@
 #include "consensus/feed.h"
 #include "db/db.h"
 #include "disk/log.h"
+#include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
@@ -117,7 +118,7 @@ static int put_row(struct snapshot *snap)
 /* Prepare @snap->rows for the table @snap->table, or set it to NULL if all has been sent. */
 static int select_table(struct snapshot *snap)
 {
-	const char *table = rsm_table(snap->rsm, snap->table);
+	const char *table = storage_table(&snap->rsm->storage, snap->table);
 	char *sql;
 	int err;
 
@@ -135,7 +136,7 @@ static int select_table(struct snapshot *snap)
 static int end_table(struct snapshot *snap)
 {
 	if (snap->unsent.table[snap->table])
-		return sums_mismatch(snap->rsm, snap->table);
+		return sums_mismatch(&snap->rsm->storage, snap->table);
 
 	snap->table++;
 	return select_table(snap);
@@ -193,8 +194,8 @@ int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary)
 	if (err)
 		return err;
 
-	disk_put(summary, &r->disk);
-	sums_put(summary, r, SUMS_ALL);
+	disk_put(summary, r->disk);
+	sums_put(summary, &r->storage, SUMS_ALL);
 	if (summary->failed)
 		return rsm_nomem(r);
 
@@ -203,10 +204,10 @@ int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary)
 		return rsm_nomem(r);
 	snap->rsm = r;
 	snap->follower = p->addr;
-	snap->unsent = r->sums;
+	snap->unsent = r->storage.sums;
 	LIST_INSERT_HEAD(&r->snapshots, snap, link);
 
-	err = db_snapshot(&snap->db, &r->db);
+	err = db_snapshot(&snap->db, &r->storage.db);
 	if (err)
 		return err;
 	return select_table(snap);

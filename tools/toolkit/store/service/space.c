@@ -57,7 +57,7 @@ struct rsm_usage space_usage(const struct rsm *r)
 /* Return the greatest size of the state, with its history. */
 static uint64_t state_limit(const struct rsm *r)
 {
-	return r->disk.quota ?: CAPACITY_MAX;
+	return r->disk->quota ?: CAPACITY_MAX;
 }
 
 static uint64_t log_limit(const struct rsm *r)
@@ -69,7 +69,7 @@ static uint64_t log_limit(const struct rsm *r)
 
 bool space_is_oversized(const struct rsm *r)
 {
-	return r->volume.state_bytes >
+	return r->storage.volume.state_bytes >
 	       MAX(2 * state_limit(r), TABLES_LIMIT_MIN);
 }
 
@@ -95,7 +95,7 @@ static bool reject(struct rsm *r, enum store_rejection reason, uint64_t number)
 /* A client waits for a compaction, which in turn waits for ACKs. */
 static void hasten_compaction(struct rsm *r)
 {
-	if (r->acked != r->disk.index)
+	if (r->acked != r->disk->index)
 		r->must_ack = true;
 	r->dirty = true;
 }
@@ -113,7 +113,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 
 	/* One entry may exceed the limit of the log, but not what the disks can take. */
 	if (rq->data.len > MAX(state_limit(r), limit)) {
-		kit_explain_full(text, sizeof(text), r->store, r->disk.quota);
+		kit_explain_full(text, sizeof(text), r->store, r->disk->quota);
 		batch_explain(r, rq, STORE_NO_ROOM, "%s", text);
 		return true;
 	}
@@ -121,7 +121,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 	/* Small calls keep leases alive, and a retry expires if it waits for long. */
 	if (rq->data.len > SMALL_CALL_MAX && !(rq->flags & STORE_RETRY))
 		limit -= limit / 4;
-	if (log_size(r) + r->sequencer.write_bytes <= limit)
+	if (log_size(&r->storage) + r->sequencer.write_bytes <= limit)
 		return false;
 
 	hasten_compaction(r);
@@ -132,7 +132,7 @@ bool space_declines_write(struct rsm *r, const struct request *rq)
 bool space_admits_result(struct rsm *r)
 {
 	/* The sequencer could not foresee the results of the calls in its queue. */
-	if (log_size(r) > log_limit(r))
+	if (log_size(&r->storage) > log_limit(r))
 		return reject_as_busy(r);
 	return true;
 }
@@ -168,20 +168,20 @@ bool rsm_admit(struct rsm *r, uint64_t growth)
 
 int space_apply_quota(struct rsm *r, struct rbuf data)
 {
-	r->disk.quota = get_num(&data, 8);
+	r->disk->quota = get_num(&data, 8);
 	if (!rbuf_done(&data))
-		return log_fail_unknown(r, ENTRY_QUOTA);
+		return log_fail_unknown(&r->storage, ENTRY_QUOTA);
 
 	/* The operator waits for this entry to be durable. */
-	r->space.quota_index = r->disk.index;
+	r->space.quota_index = r->disk->index;
 	r->must_ack = true;
-	return log_save(r);
+	return log_save(&r->storage);
 }
 
 uint64_t space_capacity(const struct rsm *r)
 {
-	const struct roster *roster = &r->disk.roster;
-	uint64_t capacity = r->volume.capacity;
+	const struct roster *roster = &r->disk->roster;
+	uint64_t capacity = r->storage.volume.capacity;
 	const struct peer *p;
 	int i;
 
@@ -204,12 +204,12 @@ uint64_t space_default_quota(const struct rsm *r)
 
 int rsm_divide_quota(struct rsm *r, unsigned int shares)
 {
-	if (r->disk.quota <= DEFAULT_QUOTA_MIN)
+	if (r->disk->quota <= DEFAULT_QUOTA_MIN)
 		return 0;
 
-	r->disk.quota = MAX(r->disk.quota / shares, DEFAULT_QUOTA_MIN);
-	r->space.quota_index = r->disk.index;
-	return log_save(r);
+	r->disk->quota = MAX(r->disk->quota / shares, DEFAULT_QUOTA_MIN);
+	r->space.quota_index = r->disk->index;
+	return log_save(&r->storage);
 }
 
 /* ---- making room ---- */
@@ -250,18 +250,18 @@ static int skip_bytes(struct rsm *r, uint64_t bytes, uint64_t limit,
 	uint64_t skipped = 0;
 	int found;
 
-	*index = r->first;
-	found = db_prepare(&r->db,
+	*index = r->storage.first;
+	found = db_prepare(&r->storage.db,
 			   "SELECT length(result) + length(data) FROM log"
 			   " WHERE idx < ? ORDER BY idx",
 			   &row);
 	if (!found)
-		found = db_step(&r->db, row, "n", limit);
+		found = db_step(&r->storage.db, row, "n", limit);
 
 	while (found > 0) {
 		skipped += sqlite3_column_int64(row, 0) + ENTRY_OVERHEAD;
 		++*index;
-		found = skipped < bytes ? db_step(&r->db, row, "") : 0;
+		found = skipped < bytes ? db_step(&r->storage.db, row, "") : 0;
 	}
 
 	sqlite3_finalize(row);
@@ -271,9 +271,9 @@ static int skip_bytes(struct rsm *r, uint64_t bytes, uint64_t limit,
 int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		    uint64_t *first)
 {
-	uint64_t size = log_size(r);
+	uint64_t size = log_size(&r->storage);
 	uint64_t target = log_limit(r) / 2;
-	uint64_t useful = MAX(r->volume.state_bytes, LOG_KEEP_BYTES);
+	uint64_t useful = MAX(r->storage.volume.state_bytes, LOG_KEEP_BYTES);
 
 	/*
 	 * A replica that lacks more than the size of the state is better served by
@@ -284,8 +284,8 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		limit = MIN(needed, r->space.past[r->space.ticks % PAST_TICKS]);
 	}
 
-	*first = r->first;
-	if (size <= target || limit <= r->first)
+	*first = r->storage.first;
+	if (size <= target || limit <= r->storage.first)
 		return 0;
 
 	/* Delete an eighth more than is needed, so that compactions are rare. */
@@ -296,18 +296,20 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 /* Return how much space the open transaction may need once it has @entry too. */
 static uint64_t space_for_entry(const struct rsm *r, const struct entry *entry)
 {
-	uint64_t bytes = COPIES_OF_A_CALL * (r->batch_bytes + entry->data.len);
+	uint64_t bytes =
+		COPIES_OF_A_CALL * (r->storage.batch_bytes + entry->data.len);
 	bool may_take_snapshot = entry->kind == ENTRY_COMPACT ||
 				 entry->kind == ENTRY_SUBMITTED;
 
 	if (may_take_snapshot && r->ops->compact)
-		bytes += 2 * MAX(space_usage(r).live, r->volume.state_bytes);
+		bytes += 2 * MAX(space_usage(r).live,
+				 r->storage.volume.state_bytes);
 	return bytes;
 }
 
 int space_make_room(struct rsm *r, const struct entry *entry)
 {
-	uint64_t margin = r->volume.wal_limit;
+	uint64_t margin = r->storage.volume.wal_limit;
 	uint64_t needed;
 	bool done;
 	int err;
@@ -317,26 +319,26 @@ int space_make_room(struct rsm *r, const struct entry *entry)
 
 	/* The margin of the first entry of a batch covers the small ones that follow. */
 	needed = space_for_entry(r, entry);
-	if (r->batch_bytes && needed < margin)
+	if (r->storage.batch_bytes && needed < margin)
 		return 0;
 
 	/* The checkpoint may add the whole write-ahead log to the database. */
-	if (db_wal_size(&r->db) <= r->volume.wal_limit ||
-	    db_file_system(r->dir).free >=
-		    needed + margin + db_wal_size(&r->db))
+	if (db_wal_size(&r->storage.db) <= r->storage.volume.wal_limit ||
+	    db_file_system(r->storage.dir).free >=
+		    needed + margin + db_wal_size(&r->storage.db))
 		return 0;
 
 	db_warn("store %s restarts a snapshot transfer, because the writes "
 		"during it have filled the sequencer's disk: free some space "
 		"in %s, or pause the writes",
-		r->store, r->dir);
+		r->store, r->storage.dir);
 
 	/* A failed commit would end the transfers too, and the store would lack two replicas. */
 	snapshot_stop(r);
 	err = batch_flush(r);
 	if (err)
 		return err;
-	return db_checkpoint(&r->db, &done);
+	return db_checkpoint(&r->storage.db, &done);
 }
 
 /* ---- telling the operator ---- */
@@ -345,7 +347,7 @@ void space_explain(const struct rsm *r, char text[REASON_MAX])
 {
 	*text = 0;
 	if (space_is_full(r))
-		kit_explain_full(text, REASON_MAX, r->store, r->disk.quota);
+		kit_explain_full(text, REASON_MAX, r->store, r->disk->quota);
 }
 
 void space_tick(struct rsm *r)
@@ -353,7 +355,7 @@ void space_tick(struct rsm *r)
 	struct space *space = &r->space;
 	char text[REASON_MAX];
 
-	space->past[space->ticks % PAST_TICKS] = r->disk.index;
+	space->past[space->ticks % PAST_TICKS] = r->disk->index;
 	space->ticks++;
 	if (space->ticks - space->refused_at > REFUSED_TICKS)
 		space->refused = 0;

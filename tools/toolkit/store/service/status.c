@@ -84,7 +84,7 @@ const struct peer *status_newest_peer(const struct rsm *r)
 
 	for_each_peer(p, r) {
 		bool has_data = p->hello && p->disk.term;
-		bool foreign = r->disk.id && p->disk.id != r->disk.id;
+		bool foreign = r->disk->id && p->disk.id != r->disk->id;
 
 		if (!has_data || foreign)
 			continue;
@@ -98,7 +98,7 @@ const struct disk *status_newest_disk(const struct rsm *r)
 {
 	const struct peer *best = status_newest_peer(r);
 
-	return best ? &best->disk : &r->disk;
+	return best ? &best->disk : r->disk;
 }
 
 static enum replica_state state_of(const struct rsm *r, const struct peer *p)
@@ -290,7 +290,7 @@ void status_explain_damage(const struct rsm *r, char reason[REASON_MAX])
 			reason, REASON_MAX,
 			"%s does not vote, because the disk is full: free some "
 			"space for %s/" DB_FILE ". It then returns by itself",
-			r->name, r->dir);
+			r->name, r->storage.dir);
 		return;
 	}
 
@@ -415,7 +415,7 @@ static void explain_hold(const struct rsm *r, char reason[REASON_MAX])
 	if (*reason || !rsm_on_hold(r))
 		return;
 
-	if (r->disk.roster.origin.holder == STORE_NO_HOLDER_YET)
+	if (r->disk->roster.origin.holder == STORE_NO_HOLDER_YET)
 		snprintf(reason, REASON_MAX,
 			 "the store is on hold: run 'gsock backup restore', or "
 			 "to begin without data, 'gsock store renumber %s'",
@@ -452,7 +452,7 @@ void status_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		return;
 
 	/* The store serves, but this replica has no vote in it. */
-	if (roster_find(&r->disk.roster, r->name) >= 0)
+	if (roster_find(&r->disk->roster, r->name) >= 0)
 		text_append(reason,
 			    "%s has a new disk, which is about to get its vote",
 			    r->name);
@@ -486,7 +486,7 @@ static void put_row(struct rsm *r, const struct status_row *row)
 
 	/* The end of the member's log is in its last ACK, or in its hello. */
 	if (p && r->phase == SERVING && p->serving) {
-		term = r->disk.term;
+		term = r->disk->term;
 		index = p->acked;
 	} else if (p && (p->damaged || (r->phase == CLOSED && p->hello))) {
 		term = p->disk.term;
@@ -530,7 +530,7 @@ static void put_spare(struct rsm *r, const struct peer *p)
 		.state = state_of(r, p),
 		.disk_id = p->disk_id,
 		/* A damaged replica may not even know the roster. */
-		.spare = r->phase != DAMAGED || r->disk.roster.size,
+		.spare = r->phase != DAMAGED || r->disk->roster.size,
 	};
 
 	put_row(r, &row);
@@ -548,8 +548,8 @@ static void put_limits(struct rsm *r)
 	put_text(&r->result, full);
 	put_num(&r->result, usage.live, 8);
 	put_num(&r->result, usage.history, 8);
-	put_num(&r->result, log_size(r), 8);
-	put_num(&r->result, r->disk.quota, 8);
+	put_num(&r->result, log_size(&r->storage), 8);
+	put_num(&r->result, r->disk->quota, 8);
 	put_num(&r->result, space_capacity(r), 8);
 }
 
@@ -592,7 +592,7 @@ int status_announce_saved(struct rsm *r)
 	if (r->suspended || !r->npeers)
 		return 0;
 
-	saved_find(r, &list);
+	saved_find(&r->storage, &list);
 	rsm_message(r, &b, STORE_SAVED);
 	saved_put_list(&b, &list);
 

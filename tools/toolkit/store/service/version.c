@@ -30,18 +30,19 @@ static struct store_version lower_of(struct store_version a,
 int version_check_peer(struct rsm *r, uint64_t store,
 		       struct store_version version, bool *readable)
 {
-	bool is_newer = !store_version_within(version, compat_newest(r));
+	bool is_newer =
+		!store_version_within(version, compat_newest(&r->storage));
 
-	*readable = version.format >= compat_oldest(r).format &&
-		    version.format <= compat_newest(r).format;
+	*readable = version.format >= compat_oldest(&r->storage).format &&
+		    version.format <= compat_newest(&r->storage).format;
 
 	/* A disk that is empty, or belongs to another store, must stop nobody (U3). */
-	if (!store || (r->disk.id && r->disk.id != store))
+	if (!store || (r->disk->id && r->disk->id != store))
 		return 0;
 	/* Nor must one that has merely missed an upgrade. */
-	if (r->disk.id && !is_newer)
+	if (r->disk->id && !is_newer)
 		return 0;
-	return compat_check(r, "the running store", version);
+	return compat_check(&r->storage, "the running store", version);
 }
 
 /* ---- the requests of clients ---- */
@@ -52,8 +53,8 @@ static struct store_version oldest_request(const struct rsm *r)
 	struct store_version oldest = { STORE_PROTOCOL, 1 };
 
 	if (r->ops->oldest_request)
-		oldest.machine =
-			r->ops->oldest_request(r->arg, r->disk.version.machine);
+		oldest.machine = r->ops->oldest_request(
+			r->arg, r->disk->version.machine);
 	return oldest;
 }
 
@@ -64,13 +65,13 @@ bool version_admits(struct rsm *r, unsigned int type,
 
 	/* An operator's command works with any state machine. */
 	if (type == STORE_ADMIN || type == STORE_PING)
-		version.machine = r->disk.version.machine;
+		version.machine = r->disk->version.machine;
 
 	/* Only the store's version decides, so that all builds agree (U4). */
 	r->rejection.reason = 0;
-	if (!store_version_within(version, r->disk.version))
+	if (!store_version_within(version, r->disk->version))
 		r->rejection = (struct rejection){
-			STORE_TOO_NEW, store_version_number(r->disk.version)
+			STORE_TOO_NEW, store_version_number(r->disk->version)
 		};
 	else if (!store_version_within(oldest, version))
 		r->rejection =
@@ -84,7 +85,7 @@ bool version_admits(struct rsm *r, unsigned int type,
 /* Raise the tables and @r->disk to @target, one step at a time. */
 static int migrate(struct rsm *r, struct store_version target)
 {
-	struct store_version *version = &r->disk.version;
+	struct store_version *version = &r->disk->version;
 	int err;
 
 	version->format = MAX(version->format, target.format);
@@ -95,17 +96,18 @@ static int migrate(struct rsm *r, struct store_version target)
 		if (!r->ops->migrate)
 			continue;
 
-		err = r->ops->migrate(r->arg, r->db.sql, version->machine);
+		err = r->ops->migrate(r->arg, r->storage.db.sql,
+				      version->machine);
 		err = machine_check(r, err);
 		if (err)
 			return err;
 	}
 
 	/* The hook of the sums sees neither new columns nor tables that were dropped. */
-	err = log_count_tables(r);
+	err = log_count_tables(&r->storage);
 	if (err)
 		return err;
-	return sums_recount(r);
+	return sums_recount(&r->storage);
 }
 
 int version_convert(struct rsm *r, struct store_version target)
@@ -118,11 +120,11 @@ int version_convert(struct rsm *r, struct store_version target)
 	 * This disk has logged a version that never became durable. There is no
 	 * migration back, so begin again with the oldest tables (U5).
 	 */
-	if (!store_version_within(r->disk.version, target)) {
-		err = log_recreate_tables(r);
+	if (!store_version_within(r->disk->version, target)) {
+		err = log_recreate_tables(&r->storage);
 		if (err)
 			return err;
-		r->disk.version = compat_oldest(r);
+		r->disk->version = compat_oldest(&r->storage);
 	}
 	return migrate(r, target);
 }
@@ -132,10 +134,10 @@ static int raise_version(struct rsm *r, struct store_version target)
 {
 	int err;
 
-	err = compat_check(r, "the running store", target);
+	err = compat_check(&r->storage, "the running store", target);
 	if (err)
 		return err;
-	if (store_version_within(target, r->disk.version))
+	if (store_version_within(target, r->disk->version))
 		return 0;
 
 	/* A snapshot that is being sent lacks the new tables, so it starts again. */
@@ -145,10 +147,10 @@ static int raise_version(struct rsm *r, struct store_version target)
 	err = migrate(r, target);
 	if (err)
 		return err;
-	err = log_save(r);
+	err = log_save(&r->storage);
 	if (err)
 		return err;
-	return machine_check(r, r->ops->load(r->arg, r->db.sql));
+	return machine_check(r, r->ops->load(r->arg, r->storage.db.sql));
 }
 
 int version_apply(struct rsm *r, struct rbuf data)
@@ -164,7 +166,7 @@ int version_apply(struct rsm *r, struct rbuf data)
 
 struct store_version version_common(const struct rsm *r)
 {
-	struct store_version common = compat_newest(r);
+	struct store_version common = compat_newest(&r->storage);
 	const struct peer *p;
 
 	for_each_peer(p, r)

@@ -73,15 +73,15 @@ bool roster_settled(const struct rsm *r)
 	 * The majorities of two rosters intersect only if these differ by one
 	 * disk. So the last change must be durable before the next (R8).
 	 */
-	if (!disk_roster_is_durable(&r->disk))
+	if (!disk_roster_is_durable(r->disk))
 		return false;
 
-	return roster_quorum_live(r, &r->disk.roster);
+	return roster_quorum_live(r, &r->disk->roster);
 }
 
 bool roster_next_replacement(const struct rsm *r, struct roster *next)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	const struct peer *p;
 	int i, replaced = -1;
 
@@ -125,7 +125,7 @@ bool rsm_hears_of_damage(const struct rsm *r)
 
 bool rsm_is_disputed(const struct rsm *r)
 {
-	const struct roster *roster = &r->disk.roster;
+	const struct roster *roster = &r->disk->roster;
 	const struct peer *p;
 	int i;
 

@@ -52,12 +52,12 @@ bool rsm_is_joining(const struct rsm *r)
 
 uint64_t rsm_store(const struct rsm *r)
 {
-	return r->disk.roster.origin.id;
+	return r->disk->roster.origin.id;
 }
 
 bool rsm_on_hold(const struct rsm *r)
 {
-	return r->disk.roster.origin.holder != 0;
+	return r->disk->roster.origin.holder != 0;
 }
 
 /* ---- messages ---- */
@@ -65,18 +65,18 @@ bool rsm_on_hold(const struct rsm *r)
 struct store_version rsm_offered_version(const struct rsm *r)
 {
 	if (r->flags & GSOCK_REPLICA_KEEP_VERSION)
-		return r->disk.version;
-	return compat_newest(r);
+		return r->disk->version;
+	return compat_newest(&r->storage);
 }
 
 /* No version may change these fields (U3). */
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
 {
 	put_num(b, type, 1);
-	put_num(b, r->disk.id, 8);
-	put_num(b, store_version_number(r->disk.version), 4);
+	put_num(b, r->disk->id, 8);
+	put_num(b, store_version_number(r->disk->version), 4);
 	put_num(b, store_version_number(rsm_offered_version(r)), 4);
-	put_num(b, r->volume.capacity, 8);
+	put_num(b, r->storage.volume.capacity, 8);
 }
 
 int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg)
