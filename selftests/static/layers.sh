@@ -41,6 +41,10 @@ tools/toolkit/lib/client tools/toolkit/lib/lock
 tools/toolkit/lib/shard tools/toolkit/lib/service
 tools/toolkit/lib/kv
 tools/toolkit/store/db
+tools/toolkit/store/disk
+tools/toolkit/store/state
+tools/toolkit/store/service
+tools/toolkit/store/consensus
 tools/toolkit/store/replica tools/toolkit/store/commit tools/toolkit/store/backup
 tools/toolkit/store/shard
 tools/toolkit/store/kv
@@ -137,8 +141,6 @@ check() {
 	function layer(file) {
 		if (!(file in level))
 			sub(/\/[^\/]*$/, "", file)
-		# The parts of the replica share struct rsm and call each other.
-		sub(/store\/(consensus|disk|service)$/, "store/replica", file)
 		if (!(file in level)) {
 			print "layers: " file " is not in the list of levels"
 			bad = 1

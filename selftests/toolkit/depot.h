@@ -8,7 +8,8 @@
 #define KIT_SIM_DEPOT_H
 
 #include "create.h"
-#include "replica/replica.h"
+#include "replica/rsm.h"
+#include "state/replica.h"
 
 #define DEPOT_HOSTS 4
 #define DEPOT_DB "/data/replica.db"

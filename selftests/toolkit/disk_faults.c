@@ -18,11 +18,12 @@
 #include "disk/roster.h"
 #include "disk/stamp.h"
 #include "disk/sums.h"
+#include "replica/rsm.h"
 #include "state/quorum.h"
 #include "disk_faults.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 /* A replica that has been damaged again and again waits for up to 17 minutes. */
 #define REPAIR_MS (20 * 60 * 1000)

@@ -10,10 +10,11 @@
 #include "consensus/propose.h"
 #include "disk/roster.h"
 #include "kv/state.h"
+#include "replica/rsm.h"
 #include "kv_ops.h"
 #include "kv_test.h"
-#include "replica/replica.h"
 #include "service/space.h"
+#include "state/replica.h"
 
 #define OPERATOR sim_node(KVT_REPLICAS)
 #define CLOCK_US UINT64_C(1000000000000)

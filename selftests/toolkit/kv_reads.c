@@ -2,7 +2,7 @@
 /* Stale reads, pages and watches with slow replicas and slow clients (D1 to D5). */
 #include "client/protocol.h"
 #include "kv/state.h"
-#include "replica/replica.h"
+#include "state/replica.h"
 #include "kv_test.h"
 
 #define PAUSE_MAX_MS 100

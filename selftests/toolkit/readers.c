@@ -5,8 +5,8 @@
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/replica.h"
 
 #define CLIENT_NODE 3
 #define READ_US 4000

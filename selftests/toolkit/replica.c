@@ -14,8 +14,8 @@
 #include "disk/roster.h"
 #include "disk_faults.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/replica.h"
 
 #define KEYS 3
 #define WRITES_MAX 16384

@@ -11,11 +11,11 @@
 #include "disk/sums.h"
 #include "state/quorum.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "replica/rsm.h"
 #include "service/machine.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scripted failures of gsock_replica. The checkers of replica.c apply to all. */
 #include <stdio.h>
+#include "consensus/ack.h"
 #include "consensus/damage.h"
 #include "consensus/feed.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "replica/rsm.h"
 #include "state/quorum.h"
 #include "state/view.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/space.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)

@@ -7,11 +7,12 @@
 #include "consensus/feed.h"
 #include "consensus/term.h"
 #include "disk/roster.h"
+#include "replica/rsm.h"
 #include "state/quorum.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)

@@ -4,9 +4,10 @@
  * then wait for a majority of intact disks (R18). The checkers of replica.c apply.
  */
 #include "disk/stamp.h"
+#include "replica/rsm.h"
 #include "replica.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/replica.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)

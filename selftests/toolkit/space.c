@@ -3,7 +3,7 @@
 #include "disk/roster.h"
 #include "state/quorum.h"
 #include "depot.h"
-#include "replica/constants.h"
+#include "state/constants.h"
 
 #define H(i) (&depot->host[i])
 #define KB 1024

@@ -3,9 +3,9 @@
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "disk/log.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
 #include "service/space.h"
+#include "state/constants.h"
+#include "state/replica.h"
 
 #define KB 1024
 #define DISK (4096 * KB)

@@ -2,11 +2,12 @@
 /* Replicas and clients of different versions: rules U1 to U5 of toolkit.rst. */
 #include "consensus/follow.h"
 #include "consensus/propose.h"
+#include "replica/rsm.h"
 #include "depot.h"
 #include "disk/log.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 #define H(i) (&depot->host[i])
 /* A version that could rise would have done so after this time. */

@@ -3,7 +3,7 @@
  * A checker for every store of every test: replicas that have executed the same records of a
  * term have logs of the same length, whatever they have computed (R20 in toolkit.rst).
  */
-#include "replica/replica.h"
+#include "state/replica.h"
 #include "shape.h"
 
 /* A follower that lags by more records than this is not compared. */

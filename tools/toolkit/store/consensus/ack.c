@@ -22,14 +22,14 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/machine.h"
 #include "service/polls.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/ops.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* The delay of an ACK to a replica without polls. */

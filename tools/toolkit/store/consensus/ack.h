@@ -15,20 +15,6 @@ struct rsm;
  */
 #define EVICT_TICKS 600
 
-/**
- * struct claim - what an ACK says about its sender's log
- * @index: its last index, or 0 if there is no claim
- * @hash: the hash at that index
- * @commit_index: its commit index
- * @commit_hash: the hash at that index
- */
-struct claim {
-	uint64_t index;
-	uint64_t hash;
-	uint64_t commit_index;
-	uint64_t commit_hash;
-};
-
 /* Begin to serve in the term of the disk. */
 void ack_serve(struct rsm *r);
 

@@ -35,12 +35,12 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/machine.h"
 #include "state/damage.h"
+#include "state/ops.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 #define US_PER_S 1000000

@@ -21,9 +21,10 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/port.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/consensus.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* How long a majority waits for the other replicas. */

@@ -22,10 +22,11 @@
 #include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/lag.h"
+#include "state/consensus.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* The interval of probes until a tick after the last call. Otherwise it is a tick. */

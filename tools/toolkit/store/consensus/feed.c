@@ -26,12 +26,13 @@
 #include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/lag.h"
 #include "service/snapshot.h"
+#include "state/consensus.h"
+#include "state/constants.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* A message takes no further record beyond this size. */

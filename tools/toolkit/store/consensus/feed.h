@@ -18,34 +18,6 @@ static inline uint64_t feed_cost(size_t len)
 	return len + 512;
 }
 
-enum feed_state { FEED_NONE, FEED_ASKED, FEED_SNAPSHOT, FEED_LOG, FEED_LIVE };
-
-/**
- * struct feed - the sequencer's record of a follower; feed.c explains the states
- * @state: what is being sent
- * @term: the term that the follower has asked to follow
- * @last_term: the term of its last entry at that time
- * @index: unless FEED_LIVE, the index of its last entry, once it has read all messages
- * @next: the first record of the queue that has yet to be sent, or NULL
- * @sent: the last position that was sent
- * @received: the last position in its receipts
- * @deferred: a majority is fast enough without it, so its records are sent in batches
- * @sent_bytes: the feed_cost() of all messages that were sent
- * @received_bytes: likewise, of those that it has confirmed
- */
-struct feed {
-	enum feed_state state;
-	uint64_t term;
-	uint64_t last_term;
-	uint64_t index;
-	struct stream_record *next;
-	uint64_t sent;
-	uint64_t received;
-	bool deferred;
-	uint64_t sent_bytes;
-	uint64_t received_bytes;
-};
-
 /* @record has just been queued. */
 void feed_append(struct rsm *r, struct stream_record *record);
 

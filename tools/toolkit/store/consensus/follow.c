@@ -19,12 +19,13 @@
 #include "disk/log.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/apply.h"
 #include "service/batch.h"
 #include "service/calls.h"
 #include "service/space.h"
+#include "state/consensus.h"
+#include "state/peer.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 int follow_start(struct rsm *r)

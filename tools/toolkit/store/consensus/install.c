@@ -18,10 +18,10 @@
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 #include "service/batch.h"
 #include "service/machine.h"
 #include "service/version.h"
+#include "state/replica.h"
 
 /* The largest frame, which holds one row. */
 #define FRAME_MAX (8 << 20)

@@ -11,10 +11,10 @@
 #include "consensus/locate.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
 #include "service/request.h"
 #include "service/status.h"
+#include "state/constants.h"
+#include "state/replica.h"
 
 /* The requests that are remembered. A client whose request is not asks again. */
 #define WAITERS_MAX GROUP_CLIENTS_MAX

@@ -9,9 +9,9 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
+#include "state/ops.h"
+#include "state/peer.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,

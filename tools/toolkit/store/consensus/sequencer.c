@@ -23,14 +23,15 @@
 #include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/batch.h"
 #include "service/calls.h"
 #include "service/readers.h"
 #include "service/request.h"
 #include "service/space.h"
 #include "service/status.h"
+#include "state/consensus.h"
+#include "state/peer.h"
+#include "state/replica.h"
 
 /* Further calls are declined while so many bytes wait for a majority. */
 #define QUEUE_BYTES_MAX (32 << 20)

@@ -30,14 +30,15 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/apply.h"
 #include "service/batch.h"
 #include "service/polls.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/consensus.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 void term_wait_for_absent(struct rsm *r, uint64_t ms)

@@ -57,8 +57,7 @@ struct storage {
 	uint64_t log_bytes; /* in the commands and results of the log */
 	uint64_t batch_bytes; /* likewise in the open transaction, with snapshots */
 	bool batch; /* a transaction is open, and replies wait for it */
-	unsigned int
-		ntables; /* of schema.tables, so many exist in this version */
+	unsigned int ntables; /* so many of schema.tables exist now */
 
 	/* stamp.c */
 	int stamp_fd;

@@ -5,7 +5,7 @@
  * returns free pages to the file system.
  *
  * The reserve file has no contents. A replica whose disk is full gives its blocks up for the
- * checkpoint that closes the database, and then waits as a damaged one does (damage.c).
+ * checkpoint that closes the database, and then waits as a damaged one does.
  */
 #include <limits.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  *
  * The log has each command with its result. A start loads the snapshot, and
  * replays the later commands. Compaction, the deletion of old entries, takes a
- * new snapshot if it would otherwise leave a gap after the old one. rsm.h
+ * new snapshot if it would otherwise leave a gap after the old one. state/ops.h
  * specifies the callbacks of the state machine.
  */
 #include <sys/param.h>
@@ -15,10 +15,11 @@
 #include "port/port.h"
 #include "port/sized.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 #include "replica/rsm.h"
 #include "replica/salvage.h"
 #include "service/machine.h"
+#include "state/ops.h"
+#include "state/replica.h"
 
 /* Bytes in a row of the snapshot, at most. */
 #define PIECE (64 << 10)

@@ -36,9 +36,6 @@
 #include "disk/volume.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "replica/requests.h"
 #include "replica/rsm.h"
 #include "service/batch.h"
@@ -46,9 +43,14 @@
 #include "service/machine.h"
 #include "service/polls.h"
 #include "service/readers.h"
+#include "service/space.h"
 #include "service/status.h"
 #include "service/version.h"
+#include "state/constants.h"
+#include "state/ops.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* Entries that the log keeps, unless the settings say otherwise. */
@@ -755,6 +757,16 @@ void rsm_free(struct rsm *r)
 int rsm_submit(struct rsm *r, const void *data, size_t len)
 {
 	return rsm_propose_command(r, data, len);
+}
+
+bool rsm_admit(struct rsm *r, uint64_t growth)
+{
+	return space_admits_growth(r, growth);
+}
+
+int rsm_divide_quota(struct rsm *r, unsigned int shares)
+{
+	return space_divide_quota(r, shares);
 }
 
 int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,

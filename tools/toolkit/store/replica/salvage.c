@@ -12,9 +12,9 @@
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "replica/salvage.h"
+#include "state/ops.h"
+#include "state/replica.h"
 
 bool salvage_newer(const struct salvage_state *a, const struct salvage_state *b)
 {

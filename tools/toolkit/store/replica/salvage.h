@@ -10,8 +10,8 @@
 #include "db/salvage.h"
 #include "disk/roster.h"
 #include "disk/sums.h"
-#include "replica/constants.h"
-#include "replica/rsm.h"
+#include "state/constants.h"
+#include "state/ops.h"
 
 struct gsock_loop;
 

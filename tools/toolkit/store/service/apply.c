@@ -9,13 +9,13 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 #include "service/apply.h"
-#include "service/calls.h"
 #include "service/machine.h"
 #include "service/origin.h"
 #include "service/space.h"
 #include "service/version.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* A roster takes effect as soon as it is logged (R8). */
 static int apply_roster(struct rsm *r, struct rbuf data)

@@ -13,12 +13,12 @@
 #include "disk/roster.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/batch.h"
 #include "service/lag.h"
 #include "service/request.h"
+#include "state/constants.h"
+#include "state/ops.h"
+#include "state/replica.h"
 
 /* A batch ends early when its replies have this many bytes. */
 #define REPLIES_MAX (256 << 10)

@@ -12,7 +12,6 @@
 #include "disk/log.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/replica.h"
 #include "service/apply.h"
 #include "service/batch.h"
 #include "service/calls.h"
@@ -24,6 +23,8 @@
 #include "service/space.h"
 #include "service/status.h"
 #include "service/version.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* Reply to a call whose client needs the replies of a majority of the voters (R2). */
 static void reply_as_voter(struct rsm *r, const struct request *rq,

@@ -3,30 +3,10 @@
 #ifndef STORE_SERVICE_CALLS_H
 #define STORE_SERVICE_CALLS_H
 
-#include <sys/queue.h>
 #include "port/wire.h"
 
-struct poll;
 struct request;
 struct rsm;
-
-/**
- * struct poll_list - polls that wait for a result
- * @head: the polls, newest first
- * @next: the next to be tried in the current pass, or NULL between passes
- * @again: more has become durable during this pass, so another must follow
- */
-struct poll_list {
-	LIST_HEAD(, poll) head;
-	struct poll *next;
-	bool again;
-};
-
-/* Why a request is not executed; @reason is 0 or an enum store_rejection. */
-struct rejection {
-	unsigned int reason;
-	uint64_t number;
-};
 
 /* The flags of a RECORD_CALL, which stand for the fields of struct request. */
 enum { CALL_FROM_READER = 1, CALL_OVERSIZED = 2, CALL_LOOKUP = 4 };

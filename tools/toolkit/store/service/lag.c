@@ -15,10 +15,11 @@
 #include "db/db.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/lag.h"
+#include "state/constants.h"
+#include "state/peer.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* A process that waits for a processor for this share of the time is starved. */
 #define STARVED_PERCENT 50

@@ -4,82 +4,11 @@
 #define STORE_SERVICE_LAG_H
 
 #include "port/port.h"
+#include "state/peer.h"
 
-struct peer;
 struct rbuf;
 struct rsm;
 struct wbuf;
-
-/* The clients that a replica measures at a time, and the slow ones that it reports. */
-#define PROBED_CLIENTS_MAX 64
-#define SLOW_CLIENTS_MAX 4
-
-/* The replies to the client at @addr wait for @response_ms, and have for @slow_ms. */
-struct slow_client {
-	struct kit_addr addr;
-	uint64_t response_ms;
-	uint64_t slow_ms;
-};
-
-/**
- * struct lag_report - what a replica has observed of itself, its clients and the recipient
- * @starved_percent: the share of the last tick in which it waited for a processor
- * @late_ms: the longest delay of its probe timer in the last two ticks
- * @nclients: the entries in @clients
- * @clients: its slowest clients
- * @recipient_slow_ms: for how long it has found the recipient slow, or 0
- * @recipient_round_trip_ms: its last round trip to the recipient
- */
-struct lag_report {
-	unsigned int starved_percent;
-	uint64_t late_ms;
-	unsigned int nclients;
-	struct slow_client clients[SLOW_CLIENTS_MAX];
-	uint64_t recipient_slow_ms;
-	uint64_t recipient_round_trip_ms;
-};
-
-/**
- * struct probed_client - a client that is being measured; times are those of kit_now()
- * @addr: its address
- * @used: this entry is in use
- * @probing: it owes the echo of a probe
- * @probed_at: when the last probe was sent
- * @round_trip_ms: of the last probe that has returned
- * @slow_probes: so many in a row were slow
- * @slow_since: when the first of them was sent
- */
-struct probed_client {
-	struct kit_addr addr;
-	bool used;
-	bool probing;
-	uint64_t probed_at;
-	uint64_t round_trip_ms;
-	unsigned int slow_probes;
-	uint64_t slow_since;
-};
-
-/**
- * struct lag - the observations behind this replica's struct lag_report
- * @ticked_at: kit_now() at the last tick
- * @waited_ms: db_processor_wait_ms() at that tick
- * @starved_percent: as in the report
- * @late_ms: the longest delay of the probe timer in this tick, and in the one before
- * @commit_ms: the shorter of the last two commits
- * @last_commit_ms: the last one
- * @committed_at: when it ended
- * @clients: the clients that are being measured
- */
-struct lag {
-	uint64_t ticked_at;
-	uint64_t waited_ms;
-	unsigned int starved_percent;
-	uint64_t late_ms[2];
-	uint64_t commit_ms;
-	uint64_t last_commit_ms;
-	uint64_t committed_at;
-	struct probed_client clients[PROBED_CLIENTS_MAX];
-};
 
 /* A commit of log entries has taken @ms. */
 void lag_note_commit(struct rsm *r, uint64_t ms);

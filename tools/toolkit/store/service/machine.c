@@ -10,8 +10,8 @@
 #include "disk/stamp.h"
 #include "disk/volume.h"
 #include "port/port.h"
-#include "replica/replica.h"
 #include "service/machine.h"
+#include "state/replica.h"
 
 int machine_check(struct rsm *r, int err)
 {

@@ -17,12 +17,12 @@
 #include "disk/log.h"
 #include "disk/roster.h"
 #include "port/wire.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/machine.h"
 #include "service/origin.h"
 #include "service/polls.h"
 #include "service/request.h"
+#include "state/ops.h"
+#include "state/replica.h"
 
 static const struct store_origin *origin_of(const struct rsm *r)
 {

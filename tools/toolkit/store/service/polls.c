@@ -6,17 +6,17 @@
 #include "client/client.h"
 #include "client/protocol.h"
 #include "port/port.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/batch.h"
-#include "service/calls.h"
 #include "service/machine.h"
 #include "service/polls.h"
 #include "service/readers.h"
 #include "service/request.h"
 #include "service/status.h"
+#include "state/constants.h"
+#include "state/ops.h"
+#include "state/peer.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* A held poll counts as its request plus POLL_COST bytes against two limits. */
 #define POLL_COST 4096

@@ -9,8 +9,9 @@
  */
 #include <sys/param.h>
 #include "port/port.h"
-#include "replica/replica.h"
 #include "service/readers.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 #define US_PER_MS 1000
 

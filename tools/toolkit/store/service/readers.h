@@ -5,8 +5,8 @@
 
 #include <sys/queue.h>
 #include "port/port.h"
-#include "service/calls.h"
 
+struct readers;
 struct rsm;
 
 /* A request in readers.queue. @msg.data points to @data. */
@@ -14,32 +14,6 @@ struct queued_request {
 	STAILQ_ENTRY(queued_request) link;
 	struct kit_msg msg;
 	uint8_t data[];
-};
-
-/**
- * struct readers - the work for the clients that may only read
- * @queue: their requests that have yet to be served, oldest first
- * @bytes: the size of these
- * @polls: their polls
- * @poll_is_next: alternates between @queue and @polls
- * @turn: starts their next turn
- * @in_turn: a turn is running, and will be charged as a whole
- * @turn_began_us: when it began; see kit_now_us()
- * @executing: the state machine is running for a reader
- * @paid_at_us: from then on their past work is within their share; see kit_now_us()
- * @contended_until: until then that share applies; see kit_now()
- */
-struct readers {
-	STAILQ_HEAD(, queued_request) queue;
-	size_t bytes;
-	struct poll_list polls;
-	bool poll_is_next;
-	struct kit_timer turn;
-	bool in_turn;
-	uint64_t turn_began_us;
-	bool executing;
-	uint64_t paid_at_us;
-	uint64_t contended_until;
 };
 
 /* Initialize @r->readers. */

@@ -11,17 +11,16 @@
  * which it has met damage (R17).
  */
 #include <sys/param.h>
-#include "consensus/feed.h"
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
 #include "service/batch.h"
 #include "service/snapshot.h"
+#include "state/peer.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 /* The greatest size of a chunk. */

@@ -14,16 +14,16 @@
 #include "disk/roster.h"
 #include "disk/volume.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "replica/rsm.h"
 #include "service/batch.h"
-#include "service/calls.h"
 #include "service/request.h"
 #include "service/snapshot.h"
 #include "service/space.h"
+#include "state/constants.h"
+#include "state/ops.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* One compaction deletes about so many bytes of the log, at most. */
 #define LOG_STEP_BYTES (16 << 20)
@@ -137,7 +137,7 @@ bool space_admits_result(struct rsm *r)
 	return true;
 }
 
-bool rsm_admit(struct rsm *r, uint64_t growth)
+bool space_admits_growth(struct rsm *r, uint64_t growth)
 {
 	uint64_t limit = state_limit(r);
 	struct rsm_usage usage;
@@ -202,7 +202,7 @@ uint64_t space_default_quota(const struct rsm *r)
 	return MAX(capacity, DEFAULT_QUOTA_MIN);
 }
 
-int rsm_divide_quota(struct rsm *r, unsigned int shares)
+int space_divide_quota(struct rsm *r, unsigned int shares)
 {
 	if (r->disk->quota <= DEFAULT_QUOTA_MIN)
 		return 0;

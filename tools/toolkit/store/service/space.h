@@ -4,37 +4,12 @@
 #define STORE_SERVICE_SPACE_H
 
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/rsm.h"
+#include "state/constants.h"
+#include "state/ops.h"
 
 struct entry;
 struct request;
 struct rsm;
-
-/* While the log has room, it keeps the entries of so many ticks. */
-#define PAST_TICKS 10
-
-/**
- * struct space - what a replica remembers about the limits of its store
- * @reclaimed: the state machine was asked to make room since the last tick
- * @history_blocks: a call waits for the compaction of the history
- * @was_full: the last line in the log has said that the store is full
- * @refused: the growth of the last call that did not fit, if that was recently
- * @refused_at: the value of @ticks at that call
- * @quota_index: the last ENTRY_QUOTA is at or before this index
- * @ticks: counts the ticks of service
- * @past: the last index at each of the recent ones
- */
-struct space {
-	bool reclaimed;
-	bool history_blocks;
-	bool was_full;
-	uint64_t refused;
-	unsigned int refused_at;
-	uint64_t quota_index;
-	unsigned int ticks;
-	uint64_t past[PAST_TICKS];
-};
 
 /* Return the state machine's account of its size. */
 struct rsm_usage space_usage(const struct rsm *r);
@@ -51,8 +26,14 @@ bool space_declines_write(struct rsm *r, const struct request *rq);
 /* Return whether the log has room for the result of a call. If not, set @r->rejection. */
 bool space_admits_result(struct rsm *r);
 
+/* Implement rsm_admit(). If the growth does not fit, set @r->rejection. */
+bool space_admits_growth(struct rsm *r, uint64_t growth);
+
 /* Apply an ENTRY_QUOTA. */
 int space_apply_quota(struct rsm *r, struct rbuf data);
+
+/* Implement rsm_divide_quota(). */
+int space_divide_quota(struct rsm *r, unsigned int shares);
 
 /* Return the largest quota that fits the file systems of all voters that have reported. */
 uint64_t space_capacity(const struct rsm *r);

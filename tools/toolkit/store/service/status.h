@@ -3,7 +3,7 @@
 #ifndef STORE_SERVICE_STATUS_H
 #define STORE_SERVICE_STATUS_H
 
-#include "replica/constants.h"
+#include "state/constants.h"
 
 struct disk;
 struct peer;

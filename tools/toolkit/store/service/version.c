@@ -12,12 +12,12 @@
 #include "disk/log.h"
 #include "disk/sums.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
-#include "service/calls.h"
 #include "service/machine.h"
 #include "service/snapshot.h"
 #include "service/version.h"
+#include "state/peer.h"
+#include "state/replica.h"
+#include "state/service.h"
 
 /* Return the highest version that neither @a nor @b is below. */
 static struct store_version lower_of(struct store_version a,

@@ -5,9 +5,9 @@
  */
 #include "disk/log.h"
 #include "disk/roster.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/peer.h"
 #include "state/quorum.h"
+#include "state/replica.h"
 
 const struct peer *roster_peer(const struct rsm *r, const char *name)
 {

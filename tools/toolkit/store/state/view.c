@@ -4,8 +4,8 @@
 #include "disk/compat.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/peer.h"
-#include "replica/replica.h"
+#include "state/peer.h"
+#include "state/replica.h"
 #include "state/view.h"
 
 struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr)

@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The state of a replica, and what rsm.c offers to its parts in consensus/, disk/ and service/.
+ * The state of a replica, which its layers share. From the bottom up, these are:
+ *
+ *	disk/       stores the log, and sees only struct storage
+ *	state/      this structure, and the questions that it answers about view and roster
+ *	service/    applies entries, executes calls, and replies
+ *	consensus/  elects the sequencer, and orders and replicates the entries
+ *	replica/    reads the socket, runs the timers, and drives the others
+ *
+ * No layer calls a higher one. A part that needs an ACK or a new report of the role sets
+ * @must_ack or @dirty, and replica/rsm.c acts on that at the end of the event.
+ *
  * "Durable replicas" in toolkit.rst has the rules R1 to R26.
  *
  * A term is a period in which one replica, the sequencer, orders the calls. Its followers
@@ -16,36 +26,29 @@
  *	       the log has the sequencer's entries
  *
  * A replica is CLOSED when it starts, and whenever it takes a new socket.
- * From any phase it may become DAMAGED, and then has no open database (damage.c).
+ * From any phase it may become DAMAGED, and then has no open database (consensus/damage.c).
  *
  * Unless noted otherwise, the functions of all parts return 0, REJOIN, or an error that they
- * have described with kit_fail(). rsm.c acts on that value at the end of each event.
+ * have described with kit_fail(). Every event passes that value to rsm_check().
  */
-#ifndef STORE_REPLICA_H
-#define STORE_REPLICA_H
+#ifndef STORE_STATE_REPLICA_H
+#define STORE_STATE_REPLICA_H
 
 #include <errno.h>
 #include <sys/queue.h>
 #include "client/protocol.h"
-#include "consensus/election.h"
-#include "consensus/failover.h"
-#include "consensus/follow.h"
-#include "consensus/sequencer.h"
+#include "disk/log.h"
 #include "disk/roster.h"
 #include "disk/storage.h"
 #include "port/port.h"
 #include "port/wire.h"
-#include "replica/constants.h"
-#include "replica/peer.h"
-#include "replica/rsm.h"
-#include "service/calls.h"
-#include "service/lag.h"
-#include "service/readers.h"
-#include "service/space.h"
+#include "state/consensus.h"
+#include "state/constants.h"
 #include "state/damage.h"
+#include "state/ops.h"
+#include "state/peer.h"
+#include "state/service.h"
 
-struct disk;
-struct entry;
 struct gsock_loop;
 struct install;
 struct kit_sock;
@@ -106,7 +109,7 @@ struct rsm {
 	struct election election;
 	bool was_current; /* it has had all calls, and a majority has been present since */
 
-	/* sequencer.c, feed.c, follow.c, failover.c and locate.c */
+	/* sequencer.c, feed.c, follow.c, failover.c, lag.c and locate.c */
 	struct stream stream; /* valid while rsm_term_is_open() */
 	struct sequencer sequencer;
 	struct kit_timer run; /* sends a proposal that was made outside a batch */
@@ -125,7 +128,7 @@ struct rsm {
 	bool compacting; /* an ENTRY_COMPACT was proposed since the last tick */
 	bool replacing; /* likewise, a step of the replacement of a disk */
 
-	/* calls.c */
+	/* batch.c and polls.c */
 	struct wbuf replies; /* wait for the commit of the batch */
 	struct poll_list polls; /* of the clients that are not readers */
 	size_t poll_bytes; /* the cost of all polls */
@@ -133,7 +136,7 @@ struct rsm {
 	/* readers.c */
 	struct readers readers;
 
-	/* apply.c, version.c, space.c and consensus/damage.c */
+	/* apply.c, version.c, space.c and damage.c */
 	bool upgrading; /* an ENTRY_VERSION was proposed since the last tick */
 	const struct entry *call; /* the ENTRY_CALL that is being applied */
 	struct rejection rejection; /* of the request that is being executed */
@@ -186,4 +189,4 @@ static inline bool rsm_votes(const struct rsm *r)
 	return roster_lists(&r->disk->roster, r->name, r->disk->disk_id);
 }
 
-#endif /* STORE_REPLICA_H */
+#endif /* STORE_STATE_REPLICA_H */

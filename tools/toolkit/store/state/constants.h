@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The limits and intervals that all parts of the replica share. */
-#ifndef STORE_REPLICA_CONSTANTS_H
-#define STORE_REPLICA_CONSTANTS_H
+#ifndef STORE_STATE_CONSTANTS_H
+#define STORE_STATE_CONSTANTS_H
 
 #include "client/protocol.h"
 
@@ -13,4 +13,4 @@
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000
 
-#endif /* STORE_REPLICA_CONSTANTS_H */
+#endif /* STORE_STATE_CONSTANTS_H */
