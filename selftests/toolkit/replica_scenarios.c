@@ -477,6 +477,15 @@ SIM_SCENARIO(replica, vote_outlives_process)
 	bed_finish();
 }
 
+/* Such a vote comes from a view that the others have not been in. */
+static void vote_in_higher_term(struct sim_proc *p)
+{
+	struct storage *st = &host_rsm(p->node->index)->storage;
+
+	st->disk.current_term = st->disk.term + (5ULL << 32);
+	SIM_CHECK(!log_begin(st) && !log_save(st) && !log_commit(st));
+}
+
 /* A disk that has voted in a higher term than the store's has that term closed. */
 SIM_SCENARIO(replica, higher_vote_closes_term)
 {
@@ -485,8 +494,7 @@ SIM_SCENARIO(replica, higher_vote_closes_term)
 	bed_start(3, 3);
 	writes(1);
 	term = host_rsm(2)->disk->term;
-	/* Such a vote comes from a view that the others have not been in. */
-	host_rsm(2)->disk->current_term = term + (5ULL << 32);
+	SIM_CHECK(sim_call(P(2), vote_in_higher_term));
 	sim_evict(P(2));
 	SIM_AWAIT(host_rsm(0)->disk->term > term + (5ULL << 32), RECOVERY_MS);
 	bed_finish();
