@@ -12,7 +12,7 @@ kit_objects = $(call objects,$(B)/kit/obj,$(1))
 
 # Simulator and fuzzer share their objects. Only the product's branches guide libFuzzer.
 KIT_SIM_CC := clang $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
-	-Iselftests/toolkit
+	-Iselftests/toolkit -DKIT_ASSERTIONS
 kit_coverage := -fsanitize-coverage=inline-8bit-counters,pc-table
 $(B)/kit/obj/tools/toolkit/%.o $(B)/kit/obj/$(flow_gen)/%.o: KIT_GUIDE := $(kit_coverage)
 # These tests include files of the command.

@@ -4,8 +4,12 @@
 
 lib/mutate.py describes the format. A mutant changes one .c file, and its TESTS is a regular
 expression for the simulator. `make check-all T=kit/mutants` passes the commands that build it.
+
+A failed assertion does not count as a catch. The simulator notes it and goes on, and the
+mutant's line says that the assertion came first.
 """
 import argparse
+import os
 import re
 import shlex
 import subprocess
@@ -21,9 +25,9 @@ from mutate import apply_errors, parse
 SEEDS = (10, 100, 2000)
 
 
-def run(*command):
+def run(*command, **variables):
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          errors='replace', check=False)
+                          env=os.environ | variables, errors='replace', check=False)
 
 
 def build(mutant, args, tmp):
@@ -41,15 +45,21 @@ def build(mutant, args, tmp):
 
 
 def catch(mutant, args, tmp):
-    """Return a failure that the mutant causes, and that the product does not have."""
+    """Return a failure that the mutant causes, and that the product does not have.
+
+    The second result is the condition of an assertion that has failed before, or None.
+    """
     build(mutant, args, tmp)
-    first = 1
+    first, assertion = 1, None
     for seeds in SEEDS:
-        result = run(tmp / 'sim', '--stop', f'--first={first}', f'--seeds={seeds}', mutant.tests)
+        result = run(tmp / 'sim', '--stop', f'--first={first}', f'--seeds={seeds}', mutant.tests,
+                     KIT_NOTE_ASSERTIONS='1')
+        if noted := re.search(r'(?m)^# assertion failed: (.*)', result.stdout):
+            assertion = assertion or noted[1]
         if found := re.search(r'(?m)^not ok.*? - ((\S+), seed (\d+): .*)', result.stdout):
             if run(args.sim, f'--first={found[3]}', '--seeds=1', f'^{found[2]}$').returncode:
                 raise ValueError(f'this fails without the mutant too: {found[1]}')
-            return found[1]
+            return found[1], assertion
         if result.returncode:
             raise ValueError(result.stdout)
         first += seeds
@@ -72,17 +82,21 @@ def main():
     if args.apply:
         return '\n'.join(apply_errors([mutant] for mutant in mutants)) or None
 
-    failed = False
+    failed, asserted = False, 0
     print(f'1..{len(mutants)}')
     for n, mutant in enumerate(mutants, 1):
         title = f'{n} - {mutant.part}: {mutant.name}'
         try:
             with tempfile.TemporaryDirectory() as tmp:
-                how = catch(mutant, args, Path(tmp))
+                how, assertion = catch(mutant, args, Path(tmp))
+            if assertion:
+                how = f'assertion first ({assertion}); then {how}'
+                asserted += 1
             print(f'ok {title} # {how}', flush=True)
         except (OSError, ValueError) as error:
             print(f'not ok {title}: ' + str(error).replace('\n', '\n# '), flush=True)
             failed = True
+    print(f'# an assertion failed before the checker for {asserted} of {len(mutants)} mutants')
     return failed
 
 

@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include "internal.h"
+#include "port/invariant.h"
 #include "shape.h"
 
 #define TESTS_MAX 1024
@@ -159,6 +160,24 @@ void run_bug(const char *fmt, ...)
 		abort();
 	}
 	end_run();
+}
+
+/*
+ * The checkers must prove themselves on each mutant, even if an assertion fails earlier. So
+ * mutants.py sets KIT_NOTE_ASSERTIONS, which only has the first such failure printed.
+ */
+void kit_assert_failed(const char *cond, const char *file, int line)
+{
+	static bool noted;
+
+	if (!getenv("KIT_NOTE_ASSERTIONS"))
+		run_bug("%s:%d: assertion failed: %s", file, line, cond);
+	if (noted)
+		return;
+
+	noted = true;
+	printf("# assertion failed: %s\n", cond);
+	fflush(stdout);
 }
 
 static void report_death(void)
