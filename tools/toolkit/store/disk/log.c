@@ -20,6 +20,7 @@
 #include "disk/stamp.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 
@@ -341,6 +342,10 @@ int log_delete_before(struct storage *st, uint64_t first)
 	uint64_t bytes;
 	int err;
 
+	KIT_ASSERT(st->batch);
+	/* The last entry stays, since its hash and its sums stand for the state. */
+	KIT_ASSERT(first <= st->disk.index);
+
 	err = count_bytes(st, first, &bytes);
 	if (err)
 		return err;
@@ -401,6 +406,9 @@ int log_advance(struct storage *st, uint64_t index, uint64_t term)
 {
 	int err;
 
+	KIT_ASSERT(st->batch);
+	KIT_ASSERT(index >= st->disk.index + 1);
+
 	st->disk.index = index;
 	if (term == st->disk.term)
 		return 0;
@@ -418,6 +426,9 @@ int log_append(struct storage *st, const struct entry *e,
 	       unsigned int rejection, struct rbuf result)
 {
 	struct wbuf *sums = &st->encoded_sums;
+
+	KIT_ASSERT(st->batch);
+	KIT_ASSERT(e->term == st->disk.term);
 
 	/* The entry includes the result, for a client that repeats its call (R7). */
 	st->log_bytes += result.len + e->data.len;
@@ -750,6 +761,9 @@ static int log_verify(struct storage *st)
 int log_examine(struct storage *st, bool *empty)
 {
 	int fault, err;
+
+	KIT_ASSERT(!st->db.sql);
+	KIT_ASSERT(st->stamp_fd < 0);
 
 	forget_disk(st);
 	fault = db_examine(&st->db, st->loop, st->dir, DB_FILE, APPLICATION_ID,

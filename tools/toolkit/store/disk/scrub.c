@@ -14,6 +14,7 @@
 #include "disk/scrub.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/port.h"
 
 /* A step reads about this many bytes, and a row counts for at least ROW_COST. */
@@ -180,6 +181,8 @@ static int read_next(struct storage *st)
 	struct scrub *s = &st->scrub;
 	size_t budget = STEP_BYTES;
 	int ret;
+
+	KIT_ASSERT(st->db.sql);
 
 	ret = db_scrub(&st->db, &s->files, budget);
 	if (ret)

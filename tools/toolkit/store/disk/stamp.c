@@ -15,6 +15,7 @@
 #include "disk/log.h"
 #include "disk/stamp.h"
 #include "disk/storage.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 
@@ -157,6 +158,8 @@ int stamp_update(struct storage *st)
 	const struct disk *d = &st->disk;
 	struct stamp old = st->stamp, *stamp = &st->stamp;
 
+	KIT_ASSERT(!st->batch);
+
 	stamp->disk_id = d->disk_id;
 	stamp->id = d->id;
 	stamp->parent = d->parent;
@@ -171,6 +174,14 @@ int stamp_update(struct storage *st)
 	if (!memcmp(stamp, &old, sizeof(old)))
 		return 0;
 	return stamp_write(st);
+}
+
+bool stamp_is_current(const struct storage *st)
+{
+	const struct stamp *stamp = &st->stamp;
+
+	return stamp->current_term == st->disk.current_term &&
+	       stamp->term == st->disk.term && stamp->index == st->disk.index;
 }
 
 void stamp_close(struct storage *st)

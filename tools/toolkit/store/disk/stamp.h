@@ -73,6 +73,9 @@ int stamp_write(struct storage *st);
 /* After a commit, and before any message reveals it, make the stamp follow @st->disk. */
 int stamp_update(struct storage *st);
 
+/* Return whether the vote and the end of the log in @st->disk are committed and stamped. */
+bool stamp_is_current(const struct storage *st);
+
 /* Close the file, if it is open. */
 void stamp_close(struct storage *st);
 

@@ -15,6 +15,7 @@
 #include "disk/scrub.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 
@@ -29,6 +30,8 @@ static bool is_local(const struct storage *st, unsigned int table)
 static void add_to_sum(struct storage *st, unsigned int table, bool scrubbed,
 		       uint64_t amount)
 {
+	KIT_ASSERT(table < TABLES_MAX);
+
 	st->sums.table[table] += amount;
 	if (scrubbed)
 		st->sums.scrubbed += amount;

@@ -15,6 +15,7 @@
 #include "disk/saved.h"
 #include "disk/storage.h"
 #include "disk/volume.h"
+#include "port/invariant.h"
 #include "port/port.h"
 
 #define RESERVE_FILE DB_FILE "-reserve"
@@ -145,6 +146,8 @@ static int truncate_files(struct storage *st)
 {
 	bool done;
 	int err;
+
+	KIT_ASSERT(!st->batch);
 
 	err = db_checkpoint(&st->db, &done);
 	st->volume.must_truncate = !done;
