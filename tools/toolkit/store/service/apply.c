@@ -8,6 +8,7 @@
 #include "client/protocol.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "port/invariant.h"
 #include "port/wire.h"
 #include "service/apply.h"
 #include "service/machine.h"
@@ -130,6 +131,10 @@ int apply_entry(struct rsm *r, const struct entry *e)
 	struct wbuf *result = &r->result;
 	int err;
 
+	KIT_ASSERT(r->phase != DAMAGED);
+	KIT_ASSERT(!r->install);
+	KIT_ASSERT(!r->call);
+
 	err = log_advance(&r->storage, index, e->term);
 	if (err)
 		return err;
@@ -139,6 +144,9 @@ int apply_entry(struct rsm *r, const struct entry *e)
 	err = run_entry(r, index, e);
 	if (err)
 		return err;
+
+	KIT_ASSERT(r->disk->index == index);
+	KIT_ASSERT(!r->rejection.reason || e->kind == ENTRY_CALL);
 
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)

@@ -11,6 +11,8 @@
 #include "client/protocol.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "disk/stamp.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/batch.h"
@@ -148,6 +150,9 @@ static size_t send_reply(struct rsm *r, size_t at)
 	enum store_status status = reply[0];
 	size_t next;
 
+	/* A damaged replica only declines. */
+	KIT_ASSERT(r->phase == DAMAGED || stamp_is_current(&r->storage));
+
 	memcpy(&head, r->replies.data + at, sizeof(head));
 	next = at + sizeof(head) + head.len;
 
@@ -170,6 +175,9 @@ int batch_commit(struct rsm *r)
 {
 	uint64_t began_at = r->storage.batch_bytes ? kit_now(r->loop) : 0;
 	int err = log_commit(&r->storage);
+
+	/* An entry and its effects reach the disk together. */
+	KIT_ASSERT(!r->call);
 
 	if (began_at)
 		lag_note_commit(r, kit_now(r->loop) - began_at);

@@ -10,6 +10,7 @@
 #include "client/protocol.h"
 #include "db/db.h"
 #include "disk/log.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/apply.h"
@@ -31,6 +32,9 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 			   enum store_status status, uint64_t index,
 			   uint64_t hash)
 {
+	KIT_ASSERT(r->phase == SERVING);
+	KIT_ASSERT(r->disk->term == r->stream.term);
+
 	/* Until all founders have a term, the store could be created again (R6). */
 	bool established = r->storage.saved_commit_index != 0;
 
@@ -122,6 +126,8 @@ static int write_call(struct rsm *r, const struct request *rq)
 int calls_query(struct rsm *r, const struct request *rq)
 {
 	int err;
+
+	KIT_ASSERT(!r->install);
 
 	/* One transaction for the batch is cheaper than one for each statement. */
 	err = log_begin(&r->storage);

@@ -5,6 +5,7 @@
  */
 #include "client/client.h"
 #include "client/protocol.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "service/batch.h"
 #include "service/machine.h"
@@ -61,6 +62,7 @@ static void drop_poll(struct rsm *r, struct poll *poll)
 	while (list->next == poll)
 		advance_pass(list);
 
+	KIT_ASSERT(r->poll_bytes >= poll_cost(&poll->request));
 	r->poll_bytes -= poll_cost(&poll->request);
 	LIST_REMOVE(poll, link);
 	free(poll);
@@ -142,6 +144,7 @@ void polls_expire(struct rsm *r, bool all)
 {
 	expire_polls(r, &r->polls, all);
 	expire_polls(r, &r->readers.polls, all);
+	KIT_ASSERT(!all || !r->poll_bytes);
 }
 
 /*
@@ -181,6 +184,8 @@ int polls_hold(struct rsm *r, const struct request *rq)
 {
 	struct poll *poll = NULL;
 	int err;
+
+	KIT_ASSERT(r->phase == SERVING);
 
 	if (r->ops->poll && make_room_for_poll(r, rq))
 		poll = malloc(sizeof(*poll) + rq->data.len);

@@ -13,8 +13,10 @@
 #include <sys/param.h>
 #include "db/db.h"
 #include "disk/log.h"
+#include "disk/stamp.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/batch.h"
@@ -188,11 +190,14 @@ int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary)
 	struct snapshot *snap;
 	int err;
 
+	KIT_ASSERT(r->sequencer.active);
+
 	/* The snapshot must have all that the summary describes. */
 	err = batch_flush(r);
 	if (err)
 		return err;
 
+	KIT_ASSERT(stamp_is_current(&r->storage));
 	disk_put(summary, r->disk);
 	sums_put(summary, &r->storage, SUMS_ALL);
 	if (summary->failed)

@@ -11,6 +11,7 @@
 #include "disk/compat.h"
 #include "disk/log.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/wire.h"
 #include "service/machine.h"
 #include "service/snapshot.h"
@@ -133,6 +134,8 @@ int version_convert(struct rsm *r, struct store_version target)
 static int raise_version(struct rsm *r, struct store_version target)
 {
 	int err;
+
+	KIT_ASSERT(r->storage.batch);
 
 	err = compat_check(&r->storage, "the running store", target);
 	if (err)
