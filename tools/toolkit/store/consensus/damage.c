@@ -33,6 +33,7 @@
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/volume.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/machine.h"
@@ -130,6 +131,9 @@ void damage_enter(struct rsm *r, int err)
 {
 	struct damage *d = &r->damage;
 
+	KIT_ASSERT(!r->sock);
+	KIT_ASSERT(damage_explains(r, err));
+
 	d->kind = kind_of(r, err);
 	d->outvoted = false;
 	d->ticks = 0;
@@ -171,6 +175,8 @@ int damage_report(struct rsm *r)
 	const struct peer *p;
 	struct wbuf b = {};
 	int err = 0;
+
+	KIT_ASSERT(r->phase == DAMAGED);
 
 	rsm_message(r, &b, STORE_DAMAGED);
 	put_num(&b, r->storage.stamp.disk_id, 8);
@@ -283,6 +289,10 @@ int damage_tick(struct rsm *r)
  */
 static int move_aside(struct rsm *r, bool unique)
 {
+	KIT_ASSERT(!r->storage.db.sql);
+	KIT_ASSERT(r->damage.kind == DAMAGE_CORRUPT ||
+		   r->damage.kind == DAMAGE_OUTVOTED);
+
 	/* After a crash in between, the stamp makes the replica damaged again. */
 	static const char *const files[] = { DB_FILE "-wal", DB_FILE,
 					     STAMP_FILE };
@@ -440,6 +450,10 @@ static int release(struct rsm *r, struct peer *p)
 	uint64_t term;
 	bool included;
 	int err;
+
+	/* The removal of its disk is durable, and the others have intact ones (R18). */
+	KIT_ASSERT(roster_settled(r));
+	KIT_ASSERT(majority_is_verified(r));
 
 	err = log_past_term(&r->storage, p->disk.index, &term);
 	if (err)

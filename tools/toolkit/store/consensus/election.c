@@ -20,6 +20,7 @@
 #include "consensus/term.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "state/consensus.h"
 #include "state/peer.h"
@@ -265,6 +266,9 @@ static int save_vote(struct rsm *r, uint64_t term)
 	uint64_t began_at = kit_now(r->loop);
 	int err;
 
+	/* A disk votes at most once in each term (R4). */
+	KIT_ASSERT(term > r->disk->current_term);
+
 	r->disk->current_term = term;
 	err = log_begin(&r->storage);
 	if (err)
@@ -323,6 +327,7 @@ static int grant_vote(struct rsm *r)
 
 	/* The candidate's time for its next step begins now. */
 	kit_timer_stop(r->loop, &r->election.timer);
+	KIT_ASSERT(chosen->ballot.term > r->election.ballot.term);
 	r->election.ballot = chosen->ballot;
 	return term_send_vote(r, NULL);
 }
@@ -429,6 +434,8 @@ int election_step(struct rsm *r)
 {
 	const struct peer *due;
 	int err;
+
+	KIT_ASSERT(r->phase == CLOSED);
 
 	err = grant_vote(r);
 	if (err)

@@ -28,6 +28,7 @@
 #include "disk/roster.h"
 #include "disk/stamp.h"
 #include "disk/volume.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/apply.h"
@@ -64,6 +65,10 @@ int term_send_vote(struct rsm *r, const struct peer *to)
 {
 	const struct election *e = &r->election;
 	struct wbuf b = {};
+
+	/* A VOTE names the disk as it stays until the next term (R4, R20). */
+	KIT_ASSERT(r->phase == CLOSED);
+	KIT_ASSERT(stamp_is_current(&r->storage));
 
 	rsm_message(r, &b, STORE_VOTE);
 	put_num(&b, r->view.epoch, 8);
@@ -110,6 +115,8 @@ static void note_term_end(struct rsm *r, uint64_t term)
 int term_close(struct rsm *r)
 {
 	int err;
+
+	KIT_ASSERT(r->phase != DAMAGED);
 
 	/* The replica votes with the state that it had before an unfinished snapshot. */
 	err = install_stop(r, true);
@@ -381,6 +388,11 @@ static void compare_hellos(struct rsm *r)
 /* Take the messages of @sequencer from now on, and name it to the clients that wait. */
 static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 {
+	KIT_ASSERT(r->phase == CLOSED);
+	KIT_ASSERT(!r->sequencer.active);
+	/* A disk takes part in no term below its vote (R4). */
+	KIT_ASSERT(term >= r->disk->current_term);
+
 	r->stream = (struct stream){ .term = term, .sequencer = sequencer };
 	r->phase = CATCHING_UP;
 	r->just_joined = false;
@@ -441,6 +453,9 @@ int term_begin(struct rsm *r)
 	};
 	struct wbuf b = {};
 	int err;
+
+	KIT_ASSERT(kit_addr_equal(r->election.ballot.candidate,
+				  rsm_self(r)->addr));
 
 	/* Send first, so that the disks of all replicas work at the same time. */
 	rsm_message(r, &b, STORE_BEGIN);
@@ -564,6 +579,9 @@ int term_found_store(struct rsm *r, const struct roster *founders)
 	struct roster *roster = &r->disk->roster;
 	int i;
 
+	KIT_ASSERT(r->phase == CLOSED);
+	KIT_ASSERT(!r->disk->term);
+
 	/* Of several requests in one view, the first applies. */
 	if (roster->size || roster_find(founders, r->name) < 0)
 		return 0;
@@ -587,6 +605,8 @@ int term_force_store(struct rsm *r, uint64_t number)
 {
 	struct opening opening = {};
 	struct roster roster;
+
+	KIT_ASSERT(r->disk->term);
 
 	/* This disk is the only voter of the new store. */
 	roster_parse(&roster, r->name);
