@@ -20,6 +20,7 @@
 #include "disk/scrub.h"
 #include "disk/stamp.h"
 #include "disk/volume.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/machine.h"
@@ -47,6 +48,9 @@ void ack_serve(struct rsm *r)
 {
 	struct peer *p;
 
+	KIT_ASSERT(r->phase == CATCHING_UP);
+	KIT_ASSERT(!r->install);
+
 	/* The ACKs of earlier terms do not count in this one (R9). */
 	for_each_peer(p, r) {
 		p->serving = false;
@@ -68,6 +72,10 @@ static int put_ack(struct rsm *r, struct wbuf *b)
 {
 	uint64_t commit_hash;
 	int err;
+
+	/* An ACK says that this log of the open term is on the disk (R9). */
+	KIT_ASSERT(r->disk->term == r->stream.term);
+	KIT_ASSERT(stamp_is_current(&r->storage));
 
 	err = log_hash(&r->storage, r->disk->commit_index, &commit_hash);
 	if (err)
@@ -334,6 +342,7 @@ static void advance_commit_index(struct rsm *r)
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
 		matches[i] = p && p->serving ? p->match_index : 0;
+		KIT_ASSERT(matches[i] <= r->disk->index);
 	}
 
 	for (i = 0; i < roster->size; i++)

@@ -24,6 +24,7 @@
 #include "db/db.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/lag.h"
@@ -55,6 +56,8 @@ static struct wbuf *message_for(struct rsm *r, const struct peer *p)
 
 static bool window_is_open(const struct feed *feed)
 {
+	KIT_ASSERT(feed->received_bytes <= feed->sent_bytes);
+
 	return feed->sent_bytes - feed->received_bytes < FEED_WINDOW;
 }
 
@@ -197,6 +200,8 @@ static int go_live(struct rsm *r, struct peer *p)
 	struct sequencer *s = &r->sequencer;
 	int err;
 
+	KIT_ASSERT(r->disk->term == r->stream.term);
+
 	p->feed.state = FEED_LIVE;
 	p->feed.next = TAILQ_FIRST(&s->queue);
 
@@ -247,6 +252,7 @@ static int send_queue(struct rsm *r, struct peer *p)
 			return err;
 		put_bytes(message_for(r, p), record->body, record->len);
 
+		KIT_ASSERT(record->position > feed->sent);
 		feed->sent = record->position;
 		feed->next = TAILQ_NEXT(record, link);
 	}
@@ -275,6 +281,7 @@ void feed_retire(struct rsm *r, const struct stream_record *record)
 	for_each_peer(p, r) {
 		if (p->feed.next != record)
 			continue;
+		KIT_ASSERT(p->feed.state == FEED_LIVE);
 		p->feed.state = FEED_LOG;
 		p->feed.deferred = false;
 		p->feed.next = NULL;
@@ -447,6 +454,8 @@ int feed_send(struct rsm *r)
 {
 	struct peer *p;
 	int err;
+
+	KIT_ASSERT(r->sequencer.active);
 
 	snapshot_prune(r);
 

@@ -17,6 +17,7 @@
 #include "consensus/sequencer.h"
 #include "consensus/term.h"
 #include "disk/log.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/apply.h"
@@ -33,6 +34,10 @@ int follow_start(struct rsm *r)
 	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct wbuf b = {};
 	int err;
+
+	KIT_ASSERT(rsm_term_is_open(r));
+	KIT_ASSERT(!r->sequencer.active);
+	KIT_ASSERT(r->disk->current_term <= r->stream.term);
 
 	if (!sequencer)
 		return term_close(r);
@@ -108,6 +113,11 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
 		   uint32_t query)
 {
+	/* A record follows a log that has all earlier ones of its term (R20). */
+	KIT_ASSERT(r->phase == SERVING);
+	KIT_ASSERT(r->stream.live);
+	KIT_ASSERT(r->disk->term == r->stream.term);
+
 	if (kind == RECORD_PROPOSAL)
 		return take_proposal(r, body);
 	return calls_execute(r, query, body);

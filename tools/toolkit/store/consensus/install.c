@@ -14,8 +14,10 @@
 #include "disk/log.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
+#include "disk/stamp.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/batch.h"
@@ -87,6 +89,8 @@ static int empty_tables(struct rsm *r)
 static int accept_state(struct rsm *r, struct install *in)
 {
 	int err;
+
+	KIT_ASSERT(!r->storage.batch);
 
 	/* protect_entries() needs this term, and its table is about to be emptied. */
 	err = log_past_term(&r->storage, r->disk->commit_index,
@@ -318,6 +322,10 @@ static int commit_state(struct rsm *r, struct install *in)
 {
 	uint64_t own_commit_index = r->disk->commit_index;
 	int err;
+
+	KIT_ASSERT(r->phase == CATCHING_UP);
+	/* The former state is intact on the disk until the commit below (R12). */
+	KIT_ASSERT(stamp_is_current(&r->storage));
 
 	err = sums_check_tracking(&r->storage);
 	if (err)

@@ -8,9 +8,11 @@
 #include "consensus/sequencer.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "port/invariant.h"
 #include "port/wire.h"
 #include "state/ops.h"
 #include "state/peer.h"
+#include "state/quorum.h"
 #include "state/replica.h"
 #include "state/view.h"
 
@@ -20,6 +22,8 @@ int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct wbuf b = {};
 	int err = REJOIN;
+
+	KIT_ASSERT(kind != ENTRY_CALL);
 
 	if (!sequencer)
 		return 0;
@@ -43,6 +47,9 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 {
 	struct wbuf b = {};
 	int err = REJOIN;
+
+	/* Only the majorities of successive rosters are sure to intersect (R8). */
+	KIT_ASSERT(roster_settled(r));
 
 	roster_put(&b, roster);
 	if (!b.failed)

@@ -21,6 +21,7 @@
 #include "consensus/sequencer.h"
 #include "disk/log.h"
 #include "disk/roster.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "service/batch.h"
@@ -60,6 +61,8 @@ static struct stream_record *append(struct rsm *r, enum record_kind kind,
 	size_t len = head->len + tail.len;
 	struct stream_record *record;
 
+	KIT_ASSERT(s->active);
+
 	record = head->failed ? NULL : malloc(sizeof(*record) + len);
 	if (!record)
 		return NULL;
@@ -80,6 +83,8 @@ static struct stream_record *append(struct rsm *r, enum record_kind kind,
 
 static void unlink_record(struct sequencer *s, struct stream_record *record)
 {
+	KIT_ASSERT(s->bytes >= sizeof(*record) + record->len);
+
 	TAILQ_REMOVE(&s->queue, record, link);
 	s->bytes -= sizeof(*record) + record->len;
 	if (record->from_reader)
@@ -102,6 +107,9 @@ int sequencer_execute_next(struct rsm *r)
 {
 	struct stream_record *record = TAILQ_FIRST(&r->sequencer.queue);
 	int err;
+
+	/* The stream is executed in order, and without a gap (R20). */
+	KIT_ASSERT(record->position == r->stream.position + 1);
 
 	feed_retire(r, record);
 	unlink_record(&r->sequencer, record);
@@ -166,6 +174,8 @@ static struct retry *find_retry(struct sequencer *s, uint64_t client)
 {
 	size_t i = client % RETRY_SLOTS;
 
+	/* A free slot ends the search. */
+	KIT_ASSERT(s->nretries <= RETRY_SLOTS / 2);
 	while (s->retries[i].attempt && s->retries[i].client != client)
 		i = (i + 1) % RETRY_SLOTS;
 	return &s->retries[i];
@@ -402,6 +412,10 @@ void sequencer_start(struct rsm *r)
 {
 	struct sequencer *s = &r->sequencer;
 
+	KIT_ASSERT(r->phase == SERVING);
+	KIT_ASSERT(!s->active);
+	KIT_ASSERT(!r->stream.position);
+
 	*s = (struct sequencer){ .active = true };
 	TAILQ_INIT(&s->queue);
 }
@@ -424,6 +438,10 @@ void sequencer_stop(struct rsm *r)
 		unlink_record(s, record);
 		free(record);
 	}
+
+	KIT_ASSERT(!s->bytes);
+	KIT_ASSERT(!s->reader_bytes);
+	KIT_ASSERT(!s->write_bytes);
 
 	feed_stop(r);
 	kit_timer_stop(r->loop, &r->run);

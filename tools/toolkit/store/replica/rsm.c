@@ -31,9 +31,11 @@
 #include "disk/roster.h"
 #include "disk/saved.h"
 #include "disk/scrub.h"
+#include "disk/stamp.h"
 #include "disk/storage.h"
 #include "disk/sums.h"
 #include "disk/volume.h"
+#include "port/invariant.h"
 #include "port/port.h"
 #include "port/wire.h"
 #include "replica/requests.h"
@@ -43,6 +45,7 @@
 #include "service/machine.h"
 #include "service/polls.h"
 #include "service/readers.h"
+#include "service/snapshot.h"
 #include "service/space.h"
 #include "service/status.h"
 #include "service/version.h"
@@ -200,6 +203,16 @@ static int commit_and_settle(struct rsm *r)
 	return batch_flush(r);
 }
 
+/* What holds between any two events. */
+static void assert_phase(const struct rsm *r)
+{
+	KIT_ASSERT((r->phase == DAMAGED) == (r->damage.kind != DAMAGE_NONE));
+	KIT_ASSERT(!r->install || r->phase == CATCHING_UP);
+	KIT_ASSERT(!r->sequencer.active || r->phase == SERVING);
+	KIT_ASSERT(!r->poll_bytes || r->phase == SERVING);
+	KIT_ASSERT(!snapshot_in_progress(r) || r->sequencer.active);
+}
+
 /* Unless @err is set, commit, reply and acknowledge. This ends every event. */
 static void rsm_settle(struct rsm *r, int err)
 {
@@ -214,6 +227,7 @@ static void rsm_settle(struct rsm *r, int err)
 		rsm_check(r, err);
 	else if (r->dirty)
 		report_changes(r);
+	assert_phase(r);
 }
 
 /* ---- the socket ---- */
@@ -356,6 +370,9 @@ static int update_peers(struct rsm *r, const struct group_event *ev,
 		struct kit_addr addr = kit_addr_of(&members[i]);
 		struct peer *old = rsm_find_peer(r, addr);
 		struct peer *p = &r->peers[i];
+
+		/* These messages are kept by rank, which is about to change. */
+		KIT_ASSERT(!r->sequencer.messages[i].len);
 
 		if (old) {
 			memmove(p, old, sizeof(*p));
