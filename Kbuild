@@ -11,11 +11,11 @@ ccflags-y := -I$(gsock-dir)/uapi -I$(gsock-dir)/kmod \
 	     -I$(gsock-dir)/kmod/engine -Wframe-larger-than=1024 \
 	     -include $(gsock-dir)/kmod/compat/compat.h $(GSOCK_CFLAGS)
 
-# CONFIG_GSOCK_DEBUG=y adds captures and test hooks in debugfs; see kmod/node/debugfs.c.
+# CONFIG_GSOCK_DEBUG=y checks assertions (GPE_ASSERT), and adds test hooks in debugfs.
 ifeq ($(CONFIG_GSOCK_DEBUG),y)
 ccflags-y += -DCONFIG_GSOCK_DEBUG
 else
-gsock-y := $(filter-out kmod/engine/capture.o kmod/node/debugfs.o,$(gsock-y))
+gsock-y := $(filter-out kmod/node/debugfs.o,$(gsock-y))
 endif
 
 # Probe the kernel's headers for interface changes. Version numbers are unreliable,

@@ -29,7 +29,6 @@
 #include "member/view_charge.h"
 #include "member/wake.h"
 #include "node/alloc.h"
-#include "node/debugfs.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "pernet.h"
@@ -80,7 +79,6 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_obj_destroyed(GSK_OBJ_NODE);
 	gsk_wake_exit(gn);
 
-	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota, gn->extra_peers);
 	kfree(gn->run.outstanding);

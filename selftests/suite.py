@@ -125,7 +125,7 @@ NET_SCRIPTS = sorted(NET.rglob('test_*.sh'), key=lambda path: path.name)
 PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
 PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
-PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
+PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme'}
 PROGRAMS |= {'bench_kv', 'linearizable'}
 # The programs of the documents, which are made together with build/bin/readme.
 EXTRACTED = {'man_*', 'readme.py'}
@@ -767,7 +767,7 @@ def debug_tests():
         debug_scripts('kasan', 'bearer', 'bearer', no_lockdep),
         debug_scripts('kasan', 'transport', 'discover failover nat detour tree', no_lockdep),
         debug_scripts('kasan', 'hostile', 'fuzz flood seal outsider hostile quota', no_lockdep),
-        debug_scripts('kasan', 'control', 'gsockctl key_rotation replay module chaos', no_lockdep),
+        debug_scripts('kasan', 'control', 'gsockctl key_rotation module chaos', no_lockdep),
         debug_scripts('kasan', 'races', 'api_socket access_races splice receive_sockets',
                       **PARALLEL),
         # Each allocation of the module fails once.

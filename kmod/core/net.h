@@ -194,7 +194,6 @@ struct gsk_net_changed {
  *	reference, since close removes the socket
  * @declines: sockets for which @work has negative RPC replies to send
  * @dead: the namespace is exiting: the engine takes no step, no work is queued
- * @capture: capture of the engine's input, or NULL; set with @node
  * @stats: GPE_CNT_N counters that add to those of the engine; set with @node
  * @left: members that have left; set with @node
  * @run: execution of the engine
@@ -248,7 +247,6 @@ struct gsk_net {
 	struct list_head seeks;
 	struct list_head declines;
 	bool dead;
-	struct gsk_capture *capture;
 	atomic64_t *stats;
 	struct gsk_net_left *left;
 	struct gsk_net_run run;

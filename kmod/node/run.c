@@ -18,7 +18,6 @@
 #include "member/trace.h"
 #include "member/wake.h"
 #include "node/alloc.h"
-#include "node/debugfs.h"
 #include "node/run.h"
 #include "node/tap.h"
 #include "transport/addr.h"
@@ -214,11 +213,7 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.anycast)
 		gsk_run_list_outstanding(gn, &ev->submit);
 
-	if (gsk_capturing(gn))
-		gsk_capture_event(gn, now, ev);
 	gpe_step(gn->node, now, ev, out);
-	if (gsk_capturing(gn))
-		gsk_capture_result(gn, ev);
 
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
 		gsk_run_query_sent(&ev->submit);
@@ -533,9 +528,9 @@ static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
 
 	/*
 	 * The engine can take several datagrams in one step, by predicting their
-	 * headers. No sealed header is predictable, and a capture needs each one.
+	 * headers. No sealed header is predictable.
 	 */
-	may_batch = !rx->key_id && !gsk_capturing(gn);
+	may_batch = !rx->key_id;
 	pkt->ends = may_batch && (end - pkt->off) % seg == 0;
 	pkt->hdr = hdr;
 

@@ -18,11 +18,9 @@
 #include "member/sock.h"
 #include "member/user.h"
 #include "node/alloc.h"
-#include "node/debugfs.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/txqueue.h"
-#include "gpe_capture.h"
 
 /*
  * Memory of a node without members: 544 KiB with its preallocated pool and 64
@@ -109,28 +107,24 @@ static void *gsk_node_zalloc(size_t size)
 	return kvzalloc(size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 }
 
-/* Create the engine, and in *@cap its capture, if any. Return NULL if out of memory. */
+/* Create the engine. Return NULL if out of memory. */
 static struct gpe_node *gsk_node_create(struct gsk_net *gn,
-					struct gsk_reserves *reserves,
-					struct gsk_capture **cap)
+					struct gsk_reserves *reserves)
 {
-	struct gpe_capture_args args = {
-		.cfg = {
-			.id = get_random_u32() % S32_MAX + 1,
-			.cluster = gsk_cluster_hash(gn->cluster),
-			.clustered = true,
-			.heartbeat_ns = GPE_HEARTBEAT_NS,
-			.detect_ns = GPE_DETECT_NS,
-		},
-		.inc = gsk_random_nonzero(),
-		.seed = gsk_random_nonzero(),
-		.now = ktime_get_boottime_ns(),
-		.wall = ktime_get_real_ns(),
+	struct gpe_cfg cfg = {
+		.id = get_random_u32() % S32_MAX + 1,
+		.cluster = gsk_cluster_hash(gn->cluster),
+		.clustered = true,
+		.heartbeat_ns = GPE_HEARTBEAT_NS,
+		.detect_ns = GPE_DETECT_NS,
 	};
+	u64 inc = gsk_random_nonzero();
+	u64 seed = gsk_random_nonzero();
+	u64 now = ktime_get_boottime_ns();
+	u64 wall = ktime_get_real_ns();
 	struct gpe_node *node;
 
-	gsk_host_name(args.cfg.host);
-	*cap = gsk_capture_begin(gn, &args);
+	gsk_host_name(cfg.host);
 
 	node = gpe_node_alloc(gsk_node_zalloc);
 	if (!node)
@@ -139,8 +133,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 	/* The engine initialises itself in the same context as it takes a step. */
 	spin_lock_bh(&gn->lock);
 	gsk_alloc_enter(reserves, GSK_PAYER_TASK);
-	node = gpe_node_init(node, &args.cfg, args.inc, args.seed, args.now,
-			     args.wall);
+	node = gpe_node_init(node, &cfg, inc, seed, now, wall);
 	gsk_alloc_exit();
 	spin_unlock_bh(&gn->lock);
 	return node;
@@ -154,7 +147,6 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 {
 	struct gsk_reserves *reserves = gsk_reserve_new(gn);
 	struct gsk_bearers *b = gsk_bearers_new(gn);
-	struct gsk_capture *cap = NULL;
 	struct gpe_addr *outstanding;
 	struct gpe_node *node;
 	struct gpe_out *out;
@@ -166,7 +158,7 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	if (!out || !outstanding || !b || !reserves)
 		goto err_free;
 
-	node = gsk_node_create(gn, reserves, &cap);
+	node = gsk_node_create(gn, reserves);
 	if (!node)
 		goto err_free;
 
@@ -178,7 +170,6 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 
 	gn->run.out = out;
 	gn->run.outstanding = outstanding;
-	gn->capture = cap;
 	gn->reserves = reserves;
 	gn->stats = b->stats;
 	gn->left = &b->left;
@@ -192,14 +183,12 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	spin_unlock_bh(&gn->lock);
 
 	gsk_obj_created(GSK_OBJ_NODE);
-	gsk_capture_create_file(gn);
 	return 0;
 
 err_unlock:
 	spin_unlock_bh(&gn->lock);
 	gpe_node_free(node);
 err_free:
-	gsk_capture_end(cap);
 	kfree(outstanding);
 	kvfree(out);
 	gsk_bearers_free(b);

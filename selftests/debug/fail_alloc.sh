@@ -110,18 +110,16 @@ members_kill() {
 
 # ---- one round ----
 
-# Load the module and enable captures. The module also loads if it cannot allocate the
-# debugfs file that enables them; reload it in that case.
-capture=/sys/kernel/debug/gsock/capture_bytes
-enable_capture() { echo $((1 << 20)) >"$capture"; }
+# The module also loads if it cannot allocate its debugfs directory. Reload it in that
+# case, so that the allocations of the files are reached too.
 load() {
 	local i
 	for i in $(seq 50); do
 		retry insmod "$module" || return
-		[ ! -e "$capture" ] || break
+		[ ! -d /sys/kernel/debug/gsock ] || return 0
 		wait_for 10 rmmod gsock || return
 	done
-	retry enable_capture
+	return 1
 }
 
 # Run every show command of gsockctl while a monitor listens, and read the node in sysfs.

@@ -8,7 +8,7 @@ NET_CFLAGS := $(WARN) -Wno-unused-parameter -Wno-sign-compare $(LIB_INC) -Iselft
 api_bin := $(patsubst selftests/net/api/%.c,$(B)/bin/api_%,$(wildcard selftests/net/api/*.c))
 helper_bin := $(patsubst selftests/net/helpers/%.c,$(B)/bin/%, \
 	$(wildcard selftests/net/helpers/*.c))
-copied_bin := $(addprefix $(B)/bin/,sim checker gsockctl.bash)
+copied_bin := $(addprefix $(B)/bin/,checker gsockctl.bash)
 
 selftests: $(test_deps) tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsockctl \
 	$(B)/guest/gsock $(B)/bin/api_abi_layout32 $(B)/bin/readme
@@ -95,8 +95,8 @@ $(B)/mutant-module/gsock.ko: $(kmod_files) $(B)/mutants/stamp \
 		GSOCK_CFLAGS='-g0 -DGPE_MUTANTS -include $(CURDIR)/selftests/engine/sim/mutants/mutants.h' || \
 		{ cat $(@D).log; exit 1; }
 
-# Guests replay their own captures and check their own histories.
-$(B)/bin/sim $(B)/bin/checker: $(B)/bin/%: $(B)/%
+# Guests check their own histories.
+$(B)/bin/checker: $(B)/checker
 $(B)/bin/gsockctl.bash: tools/gsockctl/completion.bash
 $(copied_bin):
 	@mkdir -p $(@D)

@@ -61,7 +61,7 @@ KDEBUG ?= -g0
 cflags-6.1-noipv6 := -include $(CURDIR)/selftests/vm/noipv6.h
 # Without tail calls, a stack trace shows the function that allocates.
 cflags-kasan := -fno-optimize-sibling-calls
-# These are built like the shipped module, without captures and test hooks.
+# These are built like the shipped module, without assertions and test hooks.
 NODEBUG_KERNELS := 6.1 6.1-rt 6.1-noipv6 $(BENCH_KERNEL)
 # These use precompiled headers; the others use Kbuild as it is shipped.
 PCH_KERNELS := $(KERNELS) $(GENERIC_KERNEL) $(BENCH_KERNEL) newest

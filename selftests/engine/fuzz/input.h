@@ -44,7 +44,6 @@ enum fuzz_setup {
 	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
 	FUZZ_NO_QUORUM = 0x08,	/* each node starts with a record of itself alone */
 	FUZZ_GRO = 0x10,	/* datagrams arrive in GRO batches */
-	FUZZ_CAPTURE = 0x20,	/* steps are captured, see gpe_capture.h */
 	FUZZ_SMALL_TABLES = 0x40, /* minimal tables, fan-out and number of neighbors */
 	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
 };

@@ -7,7 +7,6 @@
  */
 #include <signal.h>
 #include <sys/time.h>
-#include "gpe_capture.h"
 #include "wire/packet.h"
 #include "stream/region.h"
 #include "cluster/paxos.h"
@@ -362,20 +361,8 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 
 /* ---- steps ---- */
 
-static const char *name_of(const void *group)
-{
-	return ((const struct group *)group)->name;
-}
-
-static u32 port_of(const void *sock)
-{
-	return ((const struct sock *)sock)->port;
-}
-
 static void engine_step(struct fuzz_host *h, struct gpe_event *ev)
 {
-	static const struct gpe_capture_names names = { name_of, port_of };
-	static u8 record[GPE_CAPTURE_MAX];
 	/*
 	 * Copy the event to the heap, to detect pointers that the engine keeps
 	 * into it.
@@ -383,8 +370,6 @@ static void engine_step(struct fuzz_host *h, struct gpe_event *ev)
 	struct gpe_event *copy = malloc(sizeof(*copy));
 
 	*copy = *ev;
-	if (world.setup & FUZZ_CAPTURE)
-		gpe_capture_event(record, world.now, 0, copy);
 	gpe_shim_fail_in = h->fail_in;
 	/* While the next allocation is to fail, payload copies fail too. */
 	gpe_shim_fail_copy = h->fail_in == 1;
@@ -393,8 +378,6 @@ static void engine_step(struct fuzz_host *h, struct gpe_event *ev)
 	step_phase++;
 	h->fail_in = gpe_shim_fail_in;
 	gpe_shim_fail_in = 0;
-	if (world.setup & FUZZ_CAPTURE)
-		gpe_capture_result(record, copy, &out, &names);
 	*ev = *copy;
 	free(copy);
 }
@@ -659,26 +642,21 @@ void fuzz_record(struct fuzz_host *h, enum gpe_record_op op, u8 hosts, u8 option
 void fuzz_start(struct fuzz_host *h)
 {
 	/* Slow heartbeats leave more of the step budget to the script. */
-	struct gpe_capture_args args = {
-		.cfg = { .id = h - world.host + 1,
-			 .cluster = FUZZ_CLUSTER,
-			 .heartbeat_ns = 300 * GPE_MS,
-			 .detect_ns = 900 * GPE_MS,
-			 .host = "fuzz" },
-		.inc = 1000 + ++world.starts,
-	};
+	struct gpe_cfg cfg = { .id = h - world.host + 1,
+			       .cluster = FUZZ_CLUSTER,
+			       .heartbeat_ns = 300 * GPE_MS,
+			       .detect_ns = 900 * GPE_MS,
+			       .host = "fuzz" };
+	u64 inc = 1000 + ++world.starts;
 	long before = gpe_shim_bytes;
-	u8 head[GPE_CAPTURE_HEAD];
 	u32 path;
 
 	if (world.setup & FUZZ_DISCOVER)
-		args.cfg.bootstrap_expect = world.n;
+		cfg.bootstrap_expect = world.n;
 
-	gpe_capture_head(head, &args);
 	*h = (struct fuzz_host){ .index = h - world.host };
 	INIT_LIST_HEAD(&h->log);
-	h->engine = gpe_node_create(&args.cfg, args.inc, args.inc, world.now,
-				    wall_clock());
+	h->engine = gpe_node_create(&cfg, inc, inc, world.now, wall_clock());
 	host_grow_paths(h->engine, FUZZ_PATHS - 1);
 	h->bytes = gpe_shim_bytes - before;
 	if (world.setup & FUZZ_NO_QUORUM)

@@ -21,7 +21,6 @@
  *   --hash		print a hash of all actions (hash.c)
  *   --history DIR	write histories for build/checker (history.c)
  *   --corpus DIR		write seed corpora for the fuzzers (corpus.c)
- *   --replay FILE	replay a capture of the module (replay.c)
  *   --pauses		compare detection times (pause_study.c)
  *
  * A build with GPE_MUTANTS also has:
@@ -715,8 +714,6 @@ int main(int argc, char **argv)
 	struct tally *t;
 
 	sim_opts(argc, argv, &o);
-	if (o.replay)
-		return sim_replay(o.replay);
 	if (o.pauses)
 		return sim_pauses();
 	request = o.first;

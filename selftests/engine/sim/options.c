@@ -22,7 +22,6 @@ enum opt {
 	MUTANT,
 	CATCH,
 	PAUSES,
-	REPLAY,
 	HOLDERS,
 	NO_HOLDERS,
 	OPERATOR,
@@ -45,7 +44,6 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "mutant", 1, NULL, MUTANT },
 	{ "catch", 1, NULL, CATCH },
 	{ "pauses", 0, NULL, PAUSES },
-	{ "replay", 1, NULL, REPLAY },
 	{ "holders", 0, NULL, HOLDERS },
 	{ "no-holders", 0, NULL, NO_HOLDERS },
 	{ "operator", 0, NULL, OPERATOR },
@@ -63,7 +61,6 @@ static const struct {
 	enum opt opt;
 	u32 with;
 } only[] = {
-	{ REPLAY, 0 },
 	{ PAUSES, 0 },
 	{ CATCH, RUN },
 	{ HOLDERS, ~(1U << NO_HOLDERS | 1U << CORPUS) },
@@ -172,9 +169,6 @@ static void parse_option(struct sim_opts *o, enum opt opt)
 		break;
 	case PAUSES:
 		o->pauses = true;
-		break;
-	case REPLAY:
-		o->replay = optarg;
 		break;
 	case HOLDERS:
 		o->first.holders = SIM_HOLDERS_ALL;

@@ -11,7 +11,6 @@
  * @seconds: time limit, or 0
  * @all_scenarios: --scenario all
  * @catch_mutant: argument of --catch
- * @replay: capture file
  * @history: directory for histories
  * @corpus: directory for the fuzzers' seed corpora
  */
@@ -27,7 +26,6 @@ struct sim_opts {
 	bool pauses;
 	const char *mutant;
 	const char *catch_mutant;
-	const char *replay;
 	const char *history;
 	const char *corpus;
 };

@@ -936,9 +936,6 @@ void sim_corpus(const struct sim_node *n, const struct gpe_event *ev);
 /* pause_study.c */
 int sim_pauses(void);
 
-/* replay.c */
-int sim_replay(const char *path);
-
 /* check/validation.c */
 void validation_reset(void);
 /* The caller frees the results of these two with free(). */

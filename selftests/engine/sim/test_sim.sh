@@ -39,9 +39,9 @@ check_refusal '--scenario: unknown scenario moon; use all, or' --scenario moon
 check_refusal 'the options are --seeds .* --hash --corpus$' --moon
 check_refusal 'the options are --seeds .* --hash --corpus$' --seeds
 check_refusal '"moon" is not an option; the options are --seeds' moon
-check_refusal '--nodes cannot be combined with --replay, which allows: nothing$' \
-	--replay /dev/null --nodes 3
-check_refusal '--no-shrink cannot be combined with --replay' --no-shrink --replay /dev/null
+check_refusal '--nodes cannot be combined with --pauses, which allows: nothing$' \
+	--pauses --nodes 3
+check_refusal '--no-shrink cannot be combined with --pauses' --no-shrink --pauses
 check_refusal '--nodes cannot be combined with --scenario, which allows: --seeds --first --trace' \
 	--scenario no-receive --nodes 3
 check_refusal '--groups cannot be combined with --scenario' --groups 3 --scenario all

@@ -53,8 +53,6 @@ completes() {
 
 bridge_up
 for i in 1 2 3; do link_up $i; done
-[ ! -w /sys/kernel/debug/gsock/capture_bytes ] ||
-	echo $((256 << 10)) >/sys/kernel/debug/gsock/capture_bytes
 a=$(umask 0 && gsockctl key generate)
 b=$(gsockctl -j key generate | json_check id)
 check 'generate: the file is private, whatever the umask' \
@@ -298,7 +296,6 @@ exposed() {
 			ctl 1 -j $noun
 		done
 		in_node 1 sh -c 'cat /sys/class/group/*/* /sys/module/gsock/parameters/*'
-		/bin/nsenter -n/run/netns/n1 sh -c 'cat /sys/kernel/debug/gsock/*'
 	} >"$dir/exposed" 2>/dev/null
 	cat "$dir/exposed"
 	xxd -p "$dir/exposed" | tr -d '\n'
@@ -314,9 +311,8 @@ no_secret() {
 	cut -c13-36 "$keys/"{"$a","$b","$d"}.key "$dir/c" >"$dir/secrets"
 	grep -q "$d" "$dir/all" && ! grep -cFf "$dir/secrets" "$dir/all"
 }
-check 'no secret is in any output, command line, sysfs or debugfs file, or log' no_secret
+check 'no secret is in any output, command line, sysfs file or log' no_secret
 
-[ ! -w /sys/kernel/debug/gsock/capture_bytes ] || echo 0 >/sys/kernel/debug/gsock/capture_bytes
 check 'all nodes can be removed' nodes_down
 rm -r "$dir" "$keys/"{"$a","$b","$d"}.key
 finish
