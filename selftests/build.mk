@@ -48,7 +48,7 @@ check-distros: dist $(B)/deps-chroot.stamp ## try the release archive in a fresh
 archive := selftests/vm/archive.sh
 unpack_packages := $(archive) bookworm unpack
 
-# etcd 3.5 and etcdctl, for the differential test and the benchmark. Only Debian 13 has that
+# etcd 3.5 and etcdctl, for the gateway's tests and the benchmark. Only Debian 13 has that
 # version, but its programs run on Debian 12 too. Installing them would start a server.
 $(etcd_bin)/etcd: | $(test_deps)
 	@rm -rf $(B)/etcd $(B)/etcd.new

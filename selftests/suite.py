@@ -451,7 +451,6 @@ def toolkit_tests():
     # A run with disk faults or a steady load costs several times as much as any other.
     options = {'faults': '--seeds 4 ', 'progress': '--seeds 6 '}
     fuzz = 'selftests/toolkit/fuzz.sh build/kit-fuzz build/kit/fuzz "$KIT"'
-    etcd_and_store = 'build/etcd/usr/bin/etcd build/kit/kv-driver'
     return [Test(f'kit/sim/{part}', f'build/kit-sim {options.get(part, "")}^{part}/',
                  'build/kit-sim', basic=True) for part in parts] + [
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', basic=True),
@@ -459,8 +458,6 @@ def toolkit_tests():
     ] + extended([
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
-        Test('kit/etcd', f'selftests/toolkit/etcd/differential.py {etcd_and_store} '
-             '${KIT_SEEDS:+--seeds $KIT_SEEDS} --first ${FIRST:-1}', etcd_and_store, limit=3600),
         Test('kit/figures', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
         Test('kit/more-fuzz', f'{fuzz} 5', 'build/kit-fuzz'),
         Test('kit/more-seeds', 'build/kit-sim --seeds ${KIT_SEEDS:-12} --first ${FIRST:-1001}',

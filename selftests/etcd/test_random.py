@@ -12,46 +12,19 @@ import collections
 import contextlib
 import os
 import ssl
-import sys
+import time
 import types
 from pathlib import Path
 
 import grpc
 
-from lib import Etcd, Gateway, Grpc, Json, expect, run_tests
+from generator import KEYS, NO_END, Generator, etcd_overlooks_duplicate, requests_of
+from lib import TIMEOUT_S, Etcd, Gateway, Grpc, Json, expect, run_tests
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / 'toolkit/etcd'))
-import differential
-
-# etcd keeps equal keys in order only if it sorts at most 12.
-differential.KEYS[:] = [b'\0', b'a', b'a\0', b'a/', b'a/1', b'a0', b'a\xff', b'b', b'b' * 1024,
-                        b'b\x80', b'\xff', b'\xff\xff']
 METHODS = {'request_range': 'Range', 'request_put': 'Put', 'request_delete_range': 'DeleteRange'}
 DUPLICATE = 'etcdserver: duplicate key given in txn request'
 WATCHES = 4
-
-
-class Generator(differential.Generator):
-    """Adds what the gateway does by itself: sorting and filtering."""
-
-    def get(self):
-        return {**super().get(),
-                **self.some(0.08, min_mod_revision=self.recent(), max_mod_revision=self.recent(),
-                            min_create_revision=self.recent(), max_create_revision=self.recent(),
-                            serializable=True),
-                **self.some(0.02, limit=-1),
-                **self.some(0.4, sort_order=self.random.choice(['NONE', 'ASCEND', 'DESCEND']),
-                            sort_target=self.random.choice(['KEY', 'VERSION', 'CREATE', 'MOD',
-                                                            'VALUE']))}
-
-    def compare(self):
-        """The operand may belong to another target."""
-        return {**super().compare(),
-                **self.some(0.05, target=self.random.choice(['VERSION', 'MOD', 'VALUE']))}
-
-    def watch(self):
-        return {**super().watch(),
-                **self.some(0.3, filters=[self.random.choice(['NOPUT', 'NODELETE'])])}
+EXPIRING_LEASE = 77
 
 
 def comparable(value):
@@ -137,10 +110,10 @@ class Run:
         txn = self.make.txn()
         etcd, ours = self.clients()
         got = ours.call('Txn', **txn)
-        if got.get('message') == DUPLICATE and differential.etcd_overlooks_duplicate(txn):
+        if got.get('message') == DUPLICATE and etcd_overlooks_duplicate(txn):
             self.counts['known difference: a duplicate key that etcd may overlook'] += 1
             return
-        self.agree_on_keys('Txn', txn, differential.requests_of(txn), etcd.call('Txn', **txn), got)
+        self.agree_on_keys('Txn', txn, requests_of(txn), etcd.call('Txn', **txn), got)
 
     def first_responses(self, name, request):
         """Start a stream with both servers. Return the streams and their common response."""
@@ -159,12 +132,25 @@ class Run:
             ('LeaseLeases', {}), ('LeaseRevoke', {'ID': make.lease()})], [6, 3, 1, 1])[0]
         self.both(name, **request)
 
+    def expire(self):
+        """Let a lease with some keys expire. A watch then compares the deletions."""
+        request = {'key': min(KEYS), 'range_end': NO_END, 'prev_kv': True}
+        streams, _ = self.first_responses('Watch', {'create_request': request})
+        self.watches.append((request, streams))
+
+        keys = self.make.random.sample(KEYS, 4)
+        for client in self.clients():
+            await_expiry(client, keys)
+        self.both('LeaseTimeToLive', ID=EXPIRING_LEASE, keys=True)
+
     def watch(self):
-        """Start a live watch, or one that replays the history, or one that is too late."""
-        request = {**self.make.watch(), **self.make.some(0.5, start_revision=self.make.recent())}
-        start = request.get('start_revision')
+        """Start a watch that is live, replays the history, is too late, or is of the future."""
+        starts = [self.make.recent(), self.compacted, max(0, self.compacted - 1),
+                  self.make.revision + 3]
+        start = self.make.random.choice([0, 0, *starts])
+        request = {**self.make.watch(), 'start_revision': start}
         # Whether the previous values of that revision are still there depends on the moment.
-        if start == self.compacted:
+        if start and start == self.compacted:
             request.pop('prev_kv', None)
 
         streams, response = self.first_responses('Watch', {'create_request': request})
@@ -179,6 +165,10 @@ class Run:
     def end_watches(self):
         """Give each watch a last event of both types, and compare all that they have got."""
         keys = sorted({request['key'] for request, _ in self.watches})
+        latest_start = max((request.get('start_revision', 0) for request, _ in self.watches),
+                           default=0)
+        while self.make.revision < latest_start:
+            self.both('Put', key=KEYS[0])
         self.both('Txn', success=[{'request_put': {'key': key}} for key in keys])
         self.both('Txn', success=[{'request_delete_range': {'key': key}} for key in keys])
 
@@ -195,7 +185,8 @@ class Run:
         """etcd looks up previous values when it sends an event, so the events come first."""
         self.end_watches()
         revision = self.make.random.choice([self.make.recent(), self.make.recent(),
-                                            self.make.revision + 1, max(1, self.compacted)])
+                                            self.make.revision, self.make.revision + 1,
+                                            max(1, self.compacted)])
         if 'message' not in self.both('Compact', revision=revision, physical=True):
             self.compacted = revision
 
@@ -207,7 +198,26 @@ class Run:
         for _ in range(requests):
             self.make.random.choices([self.single, self.txn, self.lease, self.renew, self.compact],
                                      [70, 60, 14, 3, 1])[0]()
+        self.expire()
         self.end_watches()
+
+
+def await_expiry(client, keys):
+    """Put the keys with a short lease, and wait until the server has deleted them."""
+    deadline = time.monotonic() + TIMEOUT_S
+    puts = [{'request_put': {'key': key, 'lease': EXPIRING_LEASE}} for key in keys]
+
+    # On a busy host the lease may expire before the puts, which then have no effect.
+    while True:
+        client.call('LeaseGrant', ID=EXPIRING_LEASE, TTL=2)
+        response = client.call('Txn', success=puts)
+        if 'message' not in response:
+            break
+        assert time.monotonic() < deadline, response
+
+    while client.call('Range', key=keys[0]).get('kvs'):
+        assert time.monotonic() < deadline, 'the lease does not expire'
+        time.sleep(0.1)
 
 
 def events_until(stream, revision):

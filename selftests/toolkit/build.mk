@@ -28,8 +28,6 @@ $(B)/kit-sim: $(kit_sim_obj)
 	@$(KIT_SIM_LD) $^ -o $@
 $(B)/kit-fuzz: $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/fuzz.c)
 	@$(KIT_SIM_LD) -fsanitize=fuzzer $^ -o $@
-$(B)/kit/kv-driver: $(call kit_objects,$(kit_sim_src) selftests/toolkit/etcd/driver.c)
-	@$(KIT_SIM_LD) $^ -o $@
 
 kit-sim: $(B)/kit-sim ## run the toolkit in its simulator; KIT=REGEX KIT_SEEDS=n FIRST=seed
 	@$< $(KIT_SEEDS:%=--seeds %) --first $(FIRST) '$(value KIT)'
