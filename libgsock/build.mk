@@ -58,12 +58,22 @@ set -o pipefail; sed -e 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' \
 	install -m 644 /dev/stdin $(DESTDIR)$(LIBDIR)/pkgconfig/$(1).pc
 endef
 
+# The section FUNCTIONS of a manual page is generated from the comments of its header.
+lib_pages := $(B)/man/gsock.3 $(B)/man/gsock-admin.3
+$(B)/man/gsock.3: libgsock/include/gsock.h
+$(B)/man/gsock-admin.3: libgsock/include/gsock/admin.h
+$(lib_pages): $(B)/man/%: libgsock/man/%.in libgsock/man/functions.awk
+	@mkdir -p $(@D)
+	set -o pipefail; awk -f $(filter %.awk,$^) $(filter %.h,$^) | \
+		sed -e '/^@FUNCTIONS@$$/{r /dev/stdin' -e 'd}' $< >$@
+lib: $(lib_pages)
+
 install-lib: lib
 	$(call install_library,gsock,libgsock/core)
 	install -D -m 644 -t $(dest)/include/gsock libgsock/include/gsock/*.h
 	install -D -m 644 -t $(dest)/include libgsock/include/gsock.h
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
-	$(call install_man,libgsock/man/*.3)
+	$(call install_man,$(lib_pages))
 	@$(call install_man_links,libgsock/include/gsock.h,gsock)
 	@$(call install_man_links,libgsock/include/gsock/admin.h,gsock-admin)

@@ -377,7 +377,8 @@ def host_tests():
     # Runs of the fuzzers share their directories.
     fuzz = 'exec 9>build/fuzz.lock && flock 9 && selftests/engine/fuzz/run.sh build/fuzz "$FUZZ_SECONDS"'
     return [
-        Test('static', 'selftests/static/style.sh quick'),
+        Test('static', 'selftests/static/style.sh quick',
+             'build/man/gsock.3 build/man/gsock-admin.3'),
         Test('mutants/apply', 'selftests/lib/mutate.py'),
         Test('mutants/format', 'selftests/lib/test_mutate.sh'),
         make('mutants/syntax', 'mutants-syntax', 'build/mutants/stamp'),
@@ -409,7 +410,7 @@ def host_tests():
                            for pattern in ('unit/*/test_*.c', 'engine/checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
     ] + extended([
-        Test('checkpatch', 'selftests/static/style.sh', 'build/linux/stamp'),
+        Test('checkpatch', 'selftests/static/style.sh', 'build/linux/stamp lib'),
         Test('cost', 'selftests/bench/cost.sh build/cost/cost', 'build/cost/cost'),
         make('scale/all', 'scale', 'build/scale/scale'),
         Test('coverage', 'selftests/unit/coverage.sh build/coverage ${SEEDS:-300} 95',

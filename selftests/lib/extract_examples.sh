@@ -15,7 +15,7 @@ compile() {
 		-lgsock-toolkit -lgsock -Wl,-rpath-link,build/lib
 }
 
-for page in kmod/docs/group-examples.7 {libgsock,tools/toolkit}/man/*.3; do
+for page in kmod/docs/group-examples.7 {build,tools/toolkit}/man/*.3; do
 	sed -n 's/^\.\\" program: //p' "$page" | while read -r name; do
 		sed "1,/^\.\\\\\" program: $name\$/d" "$page" |
 			sed '1d; /^\.EE/,$d; s/\\-/-/g; s/\\e/\\/g; s/\\(aq/'\''/g' >"build/$name.c"

@@ -102,7 +102,7 @@ $(copied_bin):
 	@mkdir -p $(@D)
 	@cp $^ $@
 
-$(B)/bin/readme: README.md kmod/docs/group-examples.7 $(wildcard libgsock/man/*.3 \
-	tools/toolkit/man/*.3) \
+$(B)/bin/readme: README.md kmod/docs/group-examples.7 $(lib_pages) \
+		$(wildcard tools/toolkit/man/*.3) \
 		$(libraries:%=$(B)/lib/lib%.so) selftests/lib/extract_examples.sh
 	@selftests/lib/extract_examples.sh

@@ -105,7 +105,7 @@ points_to() {
 check 'gsockctl points to gsock for its nouns' points_to gsockctl gsock
 check 'gsock points to gsockctl for its nouns' points_to gsock gsockctl
 check 'libraries, headers and man gsock list the same functions' \
-	selftests/static/symbols.sh "$to/usr/$lib"
+	selftests/static/symbols.sh "$to/usr/$lib" "$to/usr/share/man/man3"
 check 'the configuration is installed only as a template' \
 	test -s "$to/usr/share/gsock/gsock.conf" -a ! -e "$to/etc/gsock.conf"
 

@@ -5,7 +5,7 @@ set -u
 shopt -s globstar nullglob
 cd "$(dirname "$0")/../.." || exit
 
-documents=(./*.md {kmod,libgsock,tools}/**/*.{[1-8],rst})
+documents=(./*.md {kmod,libgsock,tools}/**/*.{[1-8],rst} build/man/*.3)
 
 # Print the names of the listings that are whole programs. A listing that
 # ../lib/extract_examples.sh would not extract is named by its place, which no test lists.

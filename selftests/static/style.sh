@@ -67,7 +67,7 @@ patch() {
 # The manual pages must format without any warning.
 manuals() {
 	local out
-	out=$(groff -ww -man -Tutf8 -z kmod/docs/*.7 libgsock/man/*.3 tools/**/*.[1378] 2>&1)
+	out=$(groff -ww -man -Tutf8 -z kmod/docs/*.7 build/man/*.3 tools/**/*.[1378] 2>&1)
 	[ -z "$out" ] || { echo "$out"; return 1; }
 }
 

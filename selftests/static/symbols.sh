@@ -1,12 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Checks that the version script, the shared object and the headers of each library list
-# the same functions, and that the headers of libgsock and their manual pages have the same text.
+# the same functions, and that the manual pages of libgsock describe each of its functions.
 #
-#	symbols.sh [LIBDIR]
+#	symbols.sh [LIBDIR [MANDIR]]
 set -u
 cd "$(dirname "$0")/../.." || exit
 libdir=${1:-build/lib}
+mandir=${2:-build/man}
 tmp=$(mktemp -d)
 trap 'rm -r "$tmp"' EXIT
 bad=0
@@ -45,26 +46,20 @@ library tools/toolkit/store gsock-store gsock/{replica,commit}.h
 library tools/toolkit/lib gsock-toolkit gsock/{loop,lock,service,client,kv}.h
 library libgsock/core gsock gsock.h gsock/admin.h
 
-# page HEADER PAGE VERSION: the page must have the header's text, and its functions must be
-# those of the symbol versions that match VERSION.
+# page PAGE VERSION: the functions that the generated PAGE describes must be those of the symbol
+# versions that match VERSION.
 page() {
-	sed -n "/^$3 {/,/^}/"'s/^\t\(\w.*\);$/\1/p' "$script" | sort >"$tmp/sym"
-	awk -f selftests/static/functions.awk "libgsock/include/$1" >"$tmp/functions"
+	sed -n "/^$2 {/,/^}/"'s/^\t\(\w.*\);$/\1/p' "$script" | sort >"$tmp/sym"
+	sed -n '/^\.SH FUNCTIONS/,/^\.SH RETURN/p' "$mandir/$1" >"$tmp/functions"
 	sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"
-	same "what functions.awk writes for $1" "$tmp/man"
+	same "$1" "$tmp/man"
 
 	if grep -A 1 '^\.B' "$tmp/functions" | grep -B 1 '^\.[TS]'; then
-		echo "symbols: $1 does not describe these functions"
-		bad=1
-	fi
-	if ! sed -n '/^\.SH FUNCTIONS/,/^\.SH RETURN/{/^\.SH RETURN/!p}' "libgsock/man/$2" |
-		diff - "$tmp/functions"; then
-		echo "symbols: $2 (<) and the comments of $1 (>) differ:"
-		echo "put what functions.awk writes into $2"
+		echo "symbols: $1 does not describe these functions; comment them in the header"
 		bad=1
 	fi
 }
 
-page gsock.h gsock.3 'GSOCK_[0-9.]*'
-page gsock/admin.h gsock-admin.3 'GSOCK_ADMIN_[0-9.]*'
+page gsock.3 'GSOCK_[0-9.]*'
+page gsock-admin.3 'GSOCK_ADMIN_[0-9.]*'
 exit $bad

@@ -9,7 +9,7 @@ KERNEL_DOC ?= $(B)/manual/kernel-doc
 
 manual_src := $(B)/manual/src
 manual_texts := $(wildcard *.md COPYING */docs/*.rst */docs/*.svg tools/examples/*.*)
-manual_pages := $(wildcard kmod/docs/*.7 libgsock/man/*.3 tools/toolkit/man/*.[37] \
+manual_pages := $(lib_pages) $(wildcard kmod/docs/*.7 tools/toolkit/man/*.[37] \
 	tools/*/man/*.1 tools/toolkit/gsock/man/*.1 tools/*/*.8 tools/*/*/*.8)
 # The reference of admin.h is gsock-admin(3).
 manual_headers := $(filter-out %/admin.h,$(wildcard libgsock/include/gsock/*.h)) \

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Writes the section FUNCTIONS of gsock.3 or gsock-admin.3 from the comments of its header:
-#	awk -f selftests/static/functions.awk libgsock/include/gsock.h
-# static/symbols.sh compares it with the section that the page has.
+# Writes the section FUNCTIONS of gsock(3) or gsock-admin(3) from the comments of its header.
+# ../build.mk puts it in the place of @FUNCTIONS@ in the page's source.
 function escaped(s) {
 	gsub(/\\/, "\\e", s)
 	gsub(/-/, "\\-", s)
