@@ -95,9 +95,9 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 /* ---- the files of a group ---- */
 
 static const char *const gsk_orders[] = {
-	[GROUP_ORDER_NONE] = "none",	 [GROUP_ORDER_FIFO] = "fifo",
-	[GROUP_ORDER_CAUSAL] = "causal", [GROUP_ORDER_TOTAL] = "total",
-	[GROUP_ORDER_SAFE] = "safe",	 [GROUP_ORDER_LOSSY] = "lossy",
+	[GROUP_ORDER_FIFO] = "fifo",   [GROUP_ORDER_CAUSAL] = "causal",
+	[GROUP_ORDER_TOTAL] = "total", [GROUP_ORDER_SAFE] = "safe",
+	[GROUP_ORDER_LOSSY] = "lossy",
 };
 
 /* What the files of a group show. The pointers in @info must not be followed. */

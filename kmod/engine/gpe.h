@@ -29,8 +29,7 @@ struct gpe_local;
 
 /* Delivery order levels; member/order.h translates them to GROUP_ORDER_*. */
 enum gpe_level {
-	GPE_NONE, /* promises no order, and is delivered like GPE_FIFO */
-	GPE_FIFO,
+	GPE_FIFO = 1, /* 0 requests no level in struct gpe_props */
 	GPE_CAUSAL,
 	GPE_TOTAL,
 	GPE_SAFE,
@@ -109,7 +108,7 @@ static inline u32 gpe_props_max_recipients(const struct gpe_props *props)
 }
 
 /* Mask of all valid order levels of a message. */
-#define GPE_LEVELS (2 * BIT(GPE_LOSSY) - 1)
+#define GPE_LEVELS (2 * BIT(GPE_LOSSY) - BIT(GPE_FIFO))
 
 /* Return true for a datagram group, which has only best-effort messages. */
 static inline bool gpe_is_dgram(const struct gpe_props *props)
@@ -117,17 +116,10 @@ static inline bool gpe_is_dgram(const struct gpe_props *props)
 	return props->orders == BIT(GPE_LOSSY);
 }
 
-/*
- * Return the default order level of a group. If @order is 0 this is total
- * order, or none if @orders forbids total order.
- */
+/* Return the default order level of a group. */
 static inline u8 gpe_props_level(const struct gpe_props *props)
 {
-	if (props->order)
-		return props->order;
-	if (!props->orders || (props->orders & BIT(GPE_TOTAL)))
-		return GPE_TOTAL;
-	return GPE_NONE;
+	return props->order ?: GPE_TOTAL;
 }
 
 /* ---- records: messages and events that the engine delivers ---- */

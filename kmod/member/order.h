@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * Translation between the orders of the socket interface, GROUP_ORDER_*, and the
- * engine's levels, enum gpe_level. The levels are part of the wire format and
- * count from 0, which the socket interface reserves for the default order.
+ * engine's levels, enum gpe_level. The levels are part of the wire format.
  */
 #ifndef GSK_MEMBER_ORDER_H
 #define GSK_MEMBER_ORDER_H
 
 #include "member/sock.h"
 
-static_assert(GROUP_ORDER_NONE == GPE_NONE + 1 &&
-	      GROUP_ORDER_FIFO == GPE_FIFO + 1 &&
+static_assert(GROUP_ORDER_FIFO == GPE_FIFO + 1 &&
 	      GROUP_ORDER_CAUSAL == GPE_CAUSAL + 1 &&
 	      GROUP_ORDER_TOTAL == GPE_TOTAL + 1 &&
 	      GROUP_ORDER_SAFE == GPE_SAFE + 1 &&
 	      GROUP_ORDER_LOSSY == GPE_LOSSY + 1);
 
-/* Return the level of @order, which is at most GROUP_ORDER_LOSSY. */
+/* Return true if @order is one of GROUP_ORDER_*. */
+static inline bool gsk_order_is_valid(u32 order)
+{
+	return order == GROUP_ORDER_DEFAULT ||
+	       (order >= GROUP_ORDER_FIFO && order <= GROUP_ORDER_LOSSY);
+}
+
+/* Return the level of @order, which must be valid. */
 static inline u8 gsk_order_to_level(u32 order)
 {
 	return order == GROUP_ORDER_DEFAULT ? GPE_LEVEL_DEFAULT : order - 1;

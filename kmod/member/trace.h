@@ -25,7 +25,7 @@
 
 #define gsk_trace_order(order)						\
 	__print_symbolic(order,						\
-		{ GROUP_ORDER_NONE, "none" }, { GROUP_ORDER_FIFO, "fifo" }, \
+		{ GROUP_ORDER_FIFO, "fifo" },				\
 		{ GROUP_ORDER_CAUSAL, "causal" }, { GROUP_ORDER_TOTAL, "total" }, \
 		{ GROUP_ORDER_SAFE, "safe" }, { GROUP_ORDER_LOSSY, "lossy" })
 

@@ -75,7 +75,7 @@ static int gsk_cmsg_order(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 			      gsk_cmsg_data(cmsg), gsk_cmsg_size(cmsg));
 	if (err)
 		return err;
-	if (order > GROUP_ORDER_LOSSY)
+	if (!gsk_order_is_valid(order))
 		return -EINVAL;
 
 	if (order != GROUP_ORDER_DEFAULT)

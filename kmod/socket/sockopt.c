@@ -66,7 +66,7 @@ static int gsk_prepare_events(struct gsk_sock *gsk, int val)
 
 static bool gsk_props_in_range(const struct group_props *p)
 {
-	return p->order <= GROUP_ORDER_LOSSY &&
+	return gsk_order_is_valid(p->order) &&
 	       !(p->orders & ~gsk_levels_to_orders(GPE_LEVELS)) &&
 	       p->msg_max <= GROUP_MSG_MAX && !(p->mode & ~GPE_MODES) &&
 	       p->slow_ms <= S32_MAX &&
@@ -102,17 +102,6 @@ static int gsk_props_reliable_orders(const struct group_props *p,
 	props->orders = gsk_orders_to_levels(p->orders);
 	if (p->order != GROUP_ORDER_DEFAULT)
 		props->order = gsk_order_to_level(p->order);
-	if (p->order != GROUP_ORDER_NONE)
-		return 0;
-
-	/*
-	 * The level GPE_NONE is 0, which in gpe_props requests nothing. It is the
-	 * default of exactly those groups that do not permit total order.
-	 */
-	if (props->orders & BIT(GPE_TOTAL))
-		return -EINVAL;
-	if (!props->orders)
-		props->orders = GPE_LEVELS & ~BIT(GPE_TOTAL);
 	return 0;
 }
 
@@ -152,7 +141,7 @@ static int gsk_set_order(struct gsk_sock *gsk, u32 order)
 	bool reliable = order != GROUP_ORDER_DEFAULT &&
 			order != GROUP_ORDER_LOSSY;
 
-	if (order > GROUP_ORDER_LOSSY || (reliable && gsk_is_dgram(gsk)))
+	if (!gsk_order_is_valid(order) || (reliable && gsk_is_dgram(gsk)))
 		return -EINVAL;
 
 	/* sendmsg() reads the order without a lock. */

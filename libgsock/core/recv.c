@@ -348,7 +348,6 @@ const void *gsock_rx_hint(const struct gsock_rx *rx)
 /* clang-format off */
 static const char *const orders[] = {
 	[GROUP_ORDER_DEFAULT] = "default",
-	[GROUP_ORDER_NONE] = "none",
 	[GROUP_ORDER_FIFO] = "fifo",
 	[GROUP_ORDER_CAUSAL] = "causal",
 	[GROUP_ORDER_TOTAL] = "total",
@@ -403,7 +402,9 @@ static const char *const statuses[] = {
 
 static const char *lookup(const char *const *names, size_t n, int i)
 {
-	return i >= 0 && (size_t)i < n ? names[i] : "unknown";
+	if (i < 0 || (size_t)i >= n || !names[i])
+		return "unknown";
+	return names[i];
 }
 
 const char *gsock_order_name(int order)
@@ -416,7 +417,7 @@ int gsock_order_from_name(const char *name)
 	size_t i;
 
 	for (i = 0; i < COUNT(orders); i++)
-		if (!strcmp(orders[i], name))
+		if (orders[i] && !strcmp(orders[i], name))
 			return i;
 	return -EINVAL;
 }

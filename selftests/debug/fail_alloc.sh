@@ -24,7 +24,7 @@ here=$(dirname "$0")
 work=$(mktemp -d)
 rounds_max=8
 nodes=3
-orders='none fifo causal total safe'
+orders='fifo causal total safe'
 # The faults of chaos.sh, except those that starve the guest of CPU or memory.
 kinds=(noise noise noise drop_tx drop_rx cut cut cut pair split kill kill stop
 	recreate bearer)
@@ -173,9 +173,9 @@ vary_mtu() {
 	kill $!
 }
 
-# Start a member on node 1 that sends unordered messages at full speed.
+# Start a member on node 1 that sends FIFO messages at full speed.
 flood() {
-	ip netns exec n1 member -g flood -l /dev/null -o none -p \
+	ip netns exec n1 member -g flood -l /dev/null -o fifo -p \
 		-z 20000 -r 1000000 >/dev/null 2>&1 &
 }
 

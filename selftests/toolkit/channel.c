@@ -250,7 +250,7 @@ static void forge(int type, uint32_t number, size_t len)
 	while (b.len < len)
 		put_num(&b, 0xff, 1);
 	SIM_CHECK(!kit_send(ch->sock,
-			    &(struct kit_dest){ .order = GROUP_ORDER_NONE },
+			    &(struct kit_dest){ .order = GROUP_ORDER_FIFO },
 			    b.data, len));
 	free(b.data);
 }

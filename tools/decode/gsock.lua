@@ -25,7 +25,8 @@ local NAMES = {
 		FLUSHED PORT]],
 	['item.type'] = enum [[multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN
 		FLUSHED RECEIPT 128=short continuation]],
-	['msg.level'] = enum '0=none fifo causal total safe',
+	['msg.level'] = enum 'fifo causal total safe',
+	['props.level'] = enum '0=default fifo causal total safe lossy',
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
 	['log.op'] = enum [[join connect leave transfer transferred permissions barrier floor
@@ -37,7 +38,7 @@ local NAMES = {
 	['refuse.reason'] = enum 'duplicate-id',
 	['blob.kind'] = enum '0=none promise value decision snapshot',
 }
-NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level']
+NAMES['frag.type'] = NAMES['item.type']
 
 -- The parts of a field of one byte, by their masks. Each is a field of its own.
 local BITS = {

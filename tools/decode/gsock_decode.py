@@ -32,7 +32,7 @@ TYPES = dict(enumerate('HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE
 ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN '
                        'FLUSHED RECEIPT'.split(), 1))
 SHORT_HEADER, CONTINUATION = 0x80, 0x81
-LEVELS = dict(enumerate('none fifo causal total safe'.split()))
+LEVELS = dict(enumerate('fifo causal total safe'.split(), 1))
 QUERY_KINDS = dict(enumerate('query reply decline'.split(), 1))
 # The largest UDP datagram in IPv4, and its fragments with an MTU of 576.
 UDP_MAX, FRAGMENTS_MAX = 65515, 119

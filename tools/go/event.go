@@ -103,7 +103,6 @@ type Order uint32
 
 const (
 	DefaultOrder Order = abi.GROUP_ORDER_DEFAULT // of the socket or group; normally Total
-	Unordered    Order = abi.GROUP_ORDER_NONE    // reliable, in any order
 	FIFO         Order = abi.GROUP_ORDER_FIFO    // in the order of each sender
 	Causal       Order = abi.GROUP_ORDER_CAUSAL  // after all that the sender had received
 	Total        Order = abi.GROUP_ORDER_TOTAL   // in the same order at all members
@@ -113,7 +112,6 @@ const (
 
 var orderNames = map[Order]string{
 	DefaultOrder: "default",
-	Unordered:    "none",
 	FIFO:         "fifo",
 	Causal:       "causal",
 	Total:        "total",

@@ -66,7 +66,7 @@ int args_time_within(const struct cmd *cmd, const char *name, int min, int max,
 /* The same for the usual range, 2 ms to an hour. */
 int args_time(const struct cmd *cmd, const char *name, int *ms);
 /* Parse the option --order, if it was given. It must name a reliable order. */
-#define NOT_AN_ORDER "is not an order: none, fifo, causal, total or safe"
+#define NOT_AN_ORDER "is not an order: fifo, causal, total or safe"
 int args_order(const struct cmd *cmd, int *order);
 /* Check that there are @min to @max arguments. @what names a missing one. */
 int args_count(const struct cmd *cmd, int min, int max, const char *what);

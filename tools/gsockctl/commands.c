@@ -102,7 +102,7 @@ static const struct opt perf_client_opts[] = {
 	{ .name = "size", .letter = 's', .value = "SIZE",
 	  .what = "of a message: 16 to 1M; the default is 1000" },
 	{ .name = "order", .letter = 'o', .value = "ORDER",
-	  .what = "none, fifo, causal, total (the default) or safe",
+	  .what = "fifo, causal, total (the default) or safe",
 	  .missing = "--order: nothing " NOT_AN_ORDER },
 	{ .name = "rate", .letter = 'r', .value = "N",
 	  .what = "offer N messages a second; the default is as many\n"

@@ -134,7 +134,6 @@ struct sockaddr_group {
 
 /* Delivery orders. Use GROUP_ORDER_SAFE for effects visible outside the group. */
 #define GROUP_ORDER_DEFAULT	0	/* of a message: its socket's; of a socket: its group's */
-#define GROUP_ORDER_NONE	1	/* reliable, unordered */
 #define GROUP_ORDER_FIFO	2	/* in the order of each sender */
 #define GROUP_ORDER_CAUSAL	3	/* after all that the sender had received */
 #define GROUP_ORDER_TOTAL	4	/* in the same order at all members */

@@ -74,7 +74,7 @@ static int gpe_submit_check(const struct gpe_props *props,
 
 	if (ev->level == GPE_LEVEL_DEFAULT)
 		ev->level = gpe_props_level(props);
-	if (ev->level > GPE_LOSSY)
+	if (ev->level < GPE_FIFO || ev->level > GPE_LOSSY)
 		return -EINVAL;
 
 	/* A group may permit only some orders; 0 permits all. */

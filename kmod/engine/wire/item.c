@@ -426,7 +426,7 @@ bool gpe_name_ok(const u8 *p, u32 len)
 
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
-	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
+	return w->order <= GPE_LOSSY && !(w->orders & ~GPE_LEVELS) &&
 	       !(w->flags & ~GPE_W_PROPS_FLAGS) &&
 	       w->max_recipients <= GPE_RECIPIENTS_MAX &&
 	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&

@@ -567,7 +567,7 @@ static __always_inline bool gpe_msg_fields_ok(const struct gpe_w_msg *w,
 			return false;
 	}
 
-	return it->grp_id;
+	return it->grp_id && it->level >= GPE_FIFO;
 }
 
 /* Decode a message header; return its length, or the negated drop reason. */

@@ -26,10 +26,9 @@ typedef unsigned long long u64;
 struct checker;
 struct checker_member;
 
-/* Order levels, weakest first. */
+/* Order levels, weakest first; the numbers are those of enum gpe_level. */
 enum checker_level {
-	CHECKER_NONE,
-	CHECKER_FIFO,
+	CHECKER_FIFO = 1,
 	CHECKER_CAUSAL,
 	CHECKER_TOTAL,
 	CHECKER_SAFE,

@@ -147,17 +147,17 @@ static struct checker_addr addr(struct reader *r, const char *key)
 
 static enum checker_level level(struct reader *r)
 {
-	static const char *const names[CHECKER_LEVELS] = { "none", "fifo",
-							   "causal", "total",
-							   "safe" };
+	static const char *const names[CHECKER_LEVELS] = {
+		[CHECKER_FIFO] = "fifo", "causal", "total", "safe"
+	};
 	const char *s = text(r, "order");
 	u32 i;
 
-	for (i = 0; i < CHECKER_LEVELS; i++)
+	for (i = CHECKER_FIFO; i < CHECKER_LEVELS; i++)
 		if (!strcmp(s, names[i]))
 			return i;
 	parse_error(r, "\"order\": \"%s\" is not an order level", s);
-	return CHECKER_NONE;
+	return CHECKER_FIFO;
 }
 
 /* Return the length of the array @key. entry() returns one of its strings. */

@@ -46,11 +46,8 @@ void checker_order_send(struct checker *ck, struct checker_member *m, u32 id)
 {
 	struct checker_msg *msg = &ck->msg[id];
 
-	msg->seq = 0;
 	msg->clock = NULL;
 	msg->after = 0;
-	if (msg->level == CHECKER_NONE)
-		return;
 	if (msg->unicast) {
 		msg->seq = ++m->n_unicasts;
 		return;
@@ -228,8 +225,6 @@ void checker_order_deliver(struct checker *ck, struct checker_member *m, u32 id,
 	struct checker_from *f = from(m, msg->sender->index);
 	u32 *last = msg->unicast ? &f->last_unicast : &f->last;
 
-	if (!msg->seq)
-		return;
 	if (msg->seq < *last)
 		checker_violation(ck, "V5", msg->sent_at, 0,
 				  "message %s of %s at %s after a later one",

@@ -4,7 +4,7 @@
  * satisfy or violate it. A history is a string of tokens:
  *
  *   a=2abc   member a installs view 2, with the members a, b and c
- *   a>5t     a sends message 5 with order n, f, c, t or s, and it is accepted
+ *   a>5t     a sends message 5 with order f, c, t or s, and it is accepted
  *   a>5t?    the same with an unknown result; with "!" it is refused
  *   a>5t@b   a unicast to b
  *   b<5      b delivers message 5 in its view. Modifiers follow after commas:
@@ -82,11 +82,11 @@ static struct checker_member *member(struct history *h, char who)
 
 static enum checker_level level(char c)
 {
-	static const char short_tokens[] = "nfcts";
+	static const char short_tokens[] = "fcts";
 	const char *p = strchr(short_tokens, c);
 
 	assert_non_null(p);
-	return (enum checker_level)(p - short_tokens);
+	return CHECKER_FIFO + (p - short_tokens);
 }
 
 static void view(struct history *h, char who, char *tokens)
@@ -248,9 +248,9 @@ static void run_case(void **state)
 static const struct test_case cases[] = {
 	{ "V1: views increase and agree", AB "a=2a a.b#", NULL },
 	{ "V1: not in its own view", "a=1b", "V1" },
-	{ "V1: not in its last view", AB "a>1n a<1 b<1 a=2b b=2b a/b.", NULL },
+	{ "V1: not in its last view", AB "a>1f a<1 b<1 a=2b b=2b a/b.", NULL },
 	{ "V4: a message in a view without the receiver",
-	  AB "a=2b b=2b b>1n a<1 b<1", "V4" },
+	  AB "a=2b b=2b b>1f a<1 b<1", "V4" },
 	{ "V1: twice in its own view", "a=1aa", "V1" },
 	{ "V1: the id decreases", "a=2ab a=1ab", "V1" },
 	{ "V1: the id decreases across a suspension", "a=2ab a~a^ a=1ab",
@@ -260,46 +260,45 @@ static const struct test_case cases[] = {
 
 	{ "V2: the same set in another order",
 	  AB "a>1f b>2f a<1 a<2 b<2 b<1 a=2ab b=2ab a.b.", NULL },
-	{ "V2: a member lacks a message", AB "a>1n b<1 a=2ab b=2ab", "V2" },
+	{ "V2: a member lacks a message", AB "a>1f b<1 a=2ab b=2ab", "V2" },
 	{ "V2: a member that continues lacks a message",
-	  ABC "c>1n a<1 c# a=2ab b=2ab a.b.", "V2" },
+	  ABC "c>1f a<1 c# a=2ab b=2ab a.b.", "V2" },
 	{ "V2: a member that stays to the end lacks a message",
-	  ABC "c>1n a<1 c# a.b.", "V2" },
+	  ABC "c>1f a<1 c# a.b.", "V2" },
 	{ "V2: exempts a member that was suspended",
-	  ABC "c>1n a<1 c# b~b^ a=2ab b=2ab a.b.", NULL },
-	{ "V2: exempts a member that crashed", AB "a>1n a<1 b# a.", NULL },
+	  ABC "c>1f a<1 c# b~b^ a=2ab b=2ab a.b.", NULL },
+	{ "V2: exempts a member that crashed", AB "a>1f a<1 b# a.", NULL },
 
 	{ "V3: it was never sent", AB "a<9", "V3" },
-	{ "V3: refused", AB "a>1n! b<1", "V3" },
-	{ "V3: refused, then sent", AB "a>1n! a>1n a<1 b<1 a.b.", NULL },
-	{ "V3: delivered, then refused", AB "a>1n? b<1 a>1n!", "V3" },
-	{ "V3: twice", AB "a>1n b<1 b<1", "V3" },
-	{ "V3: corrupt payload", AB "a>1n b<1,broken", "V3" },
-	{ "V3: wrong order level", AB "a>1n b<1,level=t", "V3" },
-	{ "V3: wrong sender", AB "a>1n b<1,from=b", "V3" },
-	{ "V3: a sender that does not exist", AB "a>1n a<1 b<1,from=z a.b.",
+	{ "V3: refused", AB "a>1f! b<1", "V3" },
+	{ "V3: refused, then sent", AB "a>1f! a>1f a<1 b<1 a.b.", NULL },
+	{ "V3: delivered, then refused", AB "a>1f? b<1 a>1f!", "V3" },
+	{ "V3: twice", AB "a>1f b<1 b<1", "V3" },
+	{ "V3: corrupt payload", AB "a>1f b<1,broken", "V3" },
+	{ "V3: wrong order level", AB "a>1f b<1,level=t", "V3" },
+	{ "V3: wrong sender", AB "a>1f b<1,from=b", "V3" },
+	{ "V3: a sender that does not exist", AB "a>1f a<1 b<1,from=z a.b.",
 	  "V3" },
 	{ "V3: unicast at its destination", AB "a>1f@b b<1 a.b.", NULL },
 	{ "V3: unicast at another member", ABC "a>1f@b c<1 a.b#c.", "V3" },
 
-	{ "V4: stamped with a future view", AB "a=2ab a>1n b<1,view=2", "V4" },
-	{ "V4: stamped with another view", AB "a>1n a=2ab b=2ab b<1", "V4" },
+	{ "V4: stamped with a future view", AB "a=2ab a>1f b<1,view=2", "V4" },
+	{ "V4: stamped with another view", AB "a>1f a=2ab b=2ab b<1", "V4" },
 	{ "V4: stamped when it was delivered already",
-	  AB "a>1n? b<1 a=2ab a>1n?", NULL },
-	{ "V4: in no view", "a=1ab a>1n b<1,view=1", "V4" },
+	  AB "a>1f? b<1 a=2ab a>1f?", NULL },
+	{ "V4: in no view", "a=1ab a>1f b<1,view=1", "V4" },
 	{ "V4: unicast, later", AB "a>1f@b a=2ab b=2ab b<1,view=1 a.b.", NULL },
 	{ "V4: unicast, too early", AB "a=2ab a>1f@b b<1,view=2", "V4" },
-	{ "V4: while suspended", AB "a>1n b~ b<1", "V4" },
-	{ "V4: resumed", AB "a>1n b~b^ b<1", NULL },
-	{ "V4: its position is right", AB "a>1n a<1,place=1 b<1,place=1",
+	{ "V4: while suspended", AB "a>1f b~ b<1", "V4" },
+	{ "V4: resumed", AB "a>1f b~b^ b<1", NULL },
+	{ "V4: its position is right", AB "a>1f a<1,place=1 b<1,place=1",
 	  NULL },
-	{ "V4: its position is wrong", AB "a>1n a<1,place=2 b<1,place=1",
+	{ "V4: its position is wrong", AB "a>1f a<1,place=2 b<1,place=1",
 	  "V4" },
 
 	{ "V5: in order, whatever the levels", AB "a>1f a>2t a>3c b<1 b<2 b<3",
 	  NULL },
 	{ "V5: late", AB "a>1f a>2t b<2 b<1", "V5" },
-	{ "V5: none has no order", AB "a>1n a>2f a>3n b<3 b<2 b<1", NULL },
 	{ "V5: a gap", AB "a>1f a>2f b<2", "V5" },
 	{ "V5: unicast, late", AB "a>1f@b a>2f@b b<2 b<1", "V5" },
 	{ "V5: unicasts and multicasts are independent",
@@ -325,7 +324,6 @@ static const struct test_case cases[] = {
 	  "V6" },
 	{ "V6: total and safe too", ABC "a>1t b<1 b>2s c<2", "V6" },
 	{ "V6: a reply of order fifo", ABC "a>1f b<1 b>2f c<2 c<1", NULL },
-	{ "V6: a reply of order none", ABC "a>1c b<1 b>2n c<2 c<1", NULL },
 	{ "V6: a reply to a unicast", ABC "a>1c@b b<1 b>2c c<2", NULL },
 	{ "V6: delivered after it was sent", ABC "a>1c b>2c b<1 c<2 c<1",
 	  NULL },
@@ -364,11 +362,11 @@ static const struct test_case cases[] = {
 	{ "V8: exempts a member that was suspended", AB "b>1s b<1 a~a^ a=2a b#",
 	  NULL },
 
-	{ "V9: its own message is delivered", AB "a>1n a<1 b<1 a.b.", NULL },
-	{ "V9: its own message is lost", "a=1a a>1n a.", "V9" },
-	{ "V9: sent before a suspension", "a=1a a>1n a~a^ a=2a a.", NULL },
-	{ "V9: sent after a suspension", "a=1a a~a^ a=2a a>1n a.", "V9" },
-	{ "V9: it is unknown whether it was sent", "a=1a a>1n? a.", NULL },
+	{ "V9: its own message is delivered", AB "a>1f a<1 b<1 a.b.", NULL },
+	{ "V9: its own message is lost", "a=1a a>1f a.", "V9" },
+	{ "V9: sent before a suspension", "a=1a a>1f a~a^ a=2a a.", NULL },
+	{ "V9: sent after a suspension", "a=1a a~a^ a=2a a>1f a.", "V9" },
+	{ "V9: it is unknown whether it was sent", "a=1a a>1f? a.", NULL },
 
 	{ "V10: one lineage", "E5-0:ab E5-0:ab E6-5:a E6-5:a", NULL },
 	{ "V10: two views of one epoch", "E5-0:ab E5-0:abc", "V10" },

@@ -56,21 +56,21 @@ check 'refused: a number instead of a string' malformed '{"e":"end","m":4}' '"m"
 check 'refused: an unknown member' malformed '{"e":"end","m":"c"}' '"c" has not joined'
 check 'refused: a second join' malformed '{"e":"join","m":"a","g":"x"}' 'joins twice'
 check 'refused: another group' malformed \
-	'{"e":"send","m":"a","g":"y","id":"two","order":"none","len":1}' \
+	'{"e":"send","m":"a","g":"y","id":"two","order":"fifo","len":1}' \
 	'not in group "y"'
 check 'refused: an unknown order' malformed \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"all","len":1}' \
 	'"all" is not an order'
 check 'refused: a negative length' malformed \
-	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":-1}' \
+	'{"e":"send","m":"a","g":"x","id":"two","order":"fifo","len":-1}' \
 	'"len" is missing'
 check 'refused: a message that is sent twice' malformed \
-	'{"e":"send","m":"a","g":"x","id":"one","order":"none","len":1}' \
+	'{"e":"send","m":"a","g":"x","id":"one","order":"fifo","len":1}' \
 	'"one" is sent twice'
 check 'refused: a second result of a send' malformed '{"e":"sent","m":"a","id":"one"}' \
 	'has not sent message "one"'
 check 'refused: a wrong address' malformed \
-	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1,"to":"1:0xab:5"}' \
+	'{"e":"send","m":"a","g":"x","id":"two","order":"fifo","len":1,"to":"1:0xab:5"}' \
 	'"1:0xab:5" is not node:inc:port'
 check 'refused: a wrong view number' malformed \
 	'{"e":"left","m":"a","view":"7"}' 'not epoch.seq'
@@ -114,10 +114,10 @@ cat >"$tmp/cycle" <<'END'
 {"e":"join","m":"b","g":"x"}
 {"e":"view","m":"a","g":"x","view":"7.1","self":"1:ab:5","members":["1:ab:5","2:cd:6"]}
 {"e":"view","m":"b","g":"x","view":"7.1","self":"2:cd:6","members":["1:ab:5","2:cd:6"]}
-{"e":"deliver","m":"a","g":"x","id":"two","from":"2:cd:6","view":"7.1","order":"none","pos":1,"len":3,"ok":true}
-{"e":"send","m":"a","g":"x","id":"one","order":"none","len":3}
-{"e":"deliver","m":"b","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"none","pos":1,"len":3,"ok":true}
-{"e":"send","m":"b","g":"x","id":"two","order":"none","len":3}
+{"e":"deliver","m":"a","g":"x","id":"two","from":"2:cd:6","view":"7.1","order":"fifo","pos":1,"len":3,"ok":true}
+{"e":"send","m":"a","g":"x","id":"one","order":"fifo","len":3}
+{"e":"deliver","m":"b","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"fifo","pos":1,"len":3,"ok":true}
+{"e":"send","m":"b","g":"x","id":"two","order":"fifo","len":3}
 END
 check 'a message that was read before it was sent is found' checker_says 1 \
 	"^V3: message two at a before it was sent \[$tmp/cycle:5\]" \
@@ -176,7 +176,7 @@ check 'a member that resumes without a loss must not miss a message' checker_say
 send_while_suspended() {
 	good
 	printf '%s\n' '{"e":"suspended","m":"a"}' \
-		'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1}' \
+		'{"e":"send","m":"a","g":"x","id":"two","order":"fifo","len":1}' \
 		'{"e":"resumed","m":"a","missed":false}' \
 		'{"e":"sent","m":"a","id":"two","view":"7.1"}' "$@" '{"e":"end","m":"a"}'
 } >"$tmp/resumed"

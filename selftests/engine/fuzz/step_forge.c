@@ -144,7 +144,7 @@ static struct gpe_props some_props(struct forger *f)
 
 	if (one_in(f, 4)) {
 		props.order = draw(f, GPE_LOSSY + 1);
-		props.orders = draw(f, GPE_LEVELS + 1);
+		props.orders = draw(f, GPE_LEVELS + 1) & GPE_LEVELS;
 		props.msg_max = draw(f, 2) * 100;
 		props.max_recipients = draw(f, 3);
 		props.secure = draw(f, 2);
@@ -396,7 +396,7 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 			  struct gpe_msg *msg, struct gpe_vec *vec)
 {
 	msg->type = one_in(f, 4) ? GPE_IT_UNICAST : GPE_IT_DATA;
-	msg->level = draw(f, GPE_SAFE + 1);
+	msg->level = GPE_FIFO + draw(f, GPE_SAFE);
 	msg->flags = draw(f, 256) & GPE_MSG_FLAGS;
 	if (msg->type == GPE_IT_DATA)
 		msg->flags &= ~GPE_MSG_NO_CREDIT;

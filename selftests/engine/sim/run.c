@@ -78,10 +78,16 @@ static void draw_mix(void)
 			*noise[i] = 0;
 	if (big())
 		S.mix.send = 1 + S.mix.send * SIM_NODES_TYPICAL / S.n_nodes;
-	while (!sum)
-		for (i = 0; i < ARRAY_SIZE(S.mix.level); i++)
-			if (SIM_LEVELS >> i & 1)
-				sum += S.mix.level[i] = draw(100);
+
+	/* The weight of FIFO is the sum of two draws. */
+	while (!sum) {
+		u32 more_fifo = draw(100);
+
+		for (i = GPE_FIFO; i <= GPE_SAFE; i++)
+			sum += S.mix.level[i] = draw(100);
+		S.mix.level[GPE_FIFO] += more_fifo;
+		sum += more_fifo;
+	}
 }
 
 /*

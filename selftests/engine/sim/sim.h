@@ -30,8 +30,6 @@ enum {
 	SIM_MSGS = 1 << 16,
 	SIM_DSTS = 3, /* destinations of a multi-destination send */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive queue limit */
-	/* Mask of the order levels that applications draw from. */
-	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
 };
 
 #define SIM_MS 1000000ULL

@@ -249,7 +249,7 @@ static void trace_sent(const struct sim_sock *s, u64 id,
 		       const struct gpe_ev_submit *sub)
 {
 	static const char * const levels[] = {
-		"none", "fifo", "causal", "total", "safe", "lossy"
+		[GPE_FIFO] = "fifo", "causal", "total", "safe", "lossy"
 	};
 	char to[40] = "multicast";
 

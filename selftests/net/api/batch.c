@@ -289,7 +289,7 @@ TEST_F(batch, keeps_boundaries_positions_and_timestamps)
 	for (n = 1; n <= GROUP_BATCH_MAX; n++) {
 		unsigned int end = nr + n;
 
-		ASSERT_EQ(0, send_numbered(self->from, nr, n, GROUP_ORDER_NONE + n % 5));
+		ASSERT_EQ(0, send_numbered(self->from, nr, n, GROUP_ORDER_FIFO + n % 4));
 		while (nr < end) {
 			ASSERT_EQ(0, gsock_set_batch(self->to, nr % 3 != 0));
 			ASSERT_EQ(GSOCK_MESSAGE, gsock_recv(self->to, rx, 0));

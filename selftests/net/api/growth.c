@@ -308,28 +308,30 @@ TEST(order_0_is_the_default_everywhere)
 	EXPECT_EQ(0, set_int(socket(AF_GROUP, SOCK_DGRAM, 0), GROUP_ORDER, 0));
 }
 
-TEST(a_group_can_be_unordered_by_default_but_only_on_request)
+TEST(order_1_is_invalid_everywhere)
 {
-	const unsigned int none = 1 << GROUP_ORDER_NONE;
-	struct group_props props = { .order = GROUP_ORDER_NONE };
-	int first = join_with("none", &props, 0), second = join("none");
+	struct group_props props = { .order = 1 };
+	int fd = join("one");
 
-	ASSERT_LE(0, first);
-	EXPECT_EQ(GROUP_ORDER_NONE, get_int(first, GROUP_ORDER));
-	EXPECT_EQ(GROUP_ORDER_NONE, order_received(second, 0));
-	EXPECT_EQ(GROUP_ORDER_SAFE, order_received(second, GROUP_ORDER_SAFE));
-
-	/* What is read can be requested again. */
-	ASSERT_EQ(0, gsock_get_props(second, &props, sizeof(props)));
-	EXPECT_EQ(GROUP_ORDER_NONE, props.order);
-	EXPECT_LE(0, join_with("none", &props, 0));
-
-	props.orders = none | 1 << GROUP_ORDER_TOTAL;
+	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_ORDER, 1));
+	EXPECT_EQ(-EINVAL, order_received(fd, 1));
 	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
-	props = (struct group_props){ .orders = none };
+
+	props = (struct group_props){ .orders = 1 << 1 | 1 << GROUP_ORDER_TOTAL };
 	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
 	props.orders = 1 << GROUP_ORDER_DEFAULT | 1 << GROUP_ORDER_TOTAL;
 	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
+}
+
+TEST(properties_that_are_read_can_be_requested)
+{
+	struct group_props props = { .order = GROUP_ORDER_FIFO };
+	int fd = join_with("fifo", &props, 0);
+
+	ASSERT_EQ(GROUP_ORDER_FIFO, order_received(fd, 0));
+	ASSERT_EQ(0, gsock_get_props(fd, &props, sizeof(props)));
+	EXPECT_EQ(GROUP_ORDER_FIFO, props.order);
+	EXPECT_LE(0, join_with("fifo", &props, 0));
 }
 
 TEST(an_event_type_subscribes_to_that_event)

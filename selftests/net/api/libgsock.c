@@ -203,11 +203,11 @@ TEST_F(two, unicast_subset_and_send_in_view)
 	EXPECT_EQ(gsock_send_to(self->a, &addr, "1", 1, GROUP_ORDER_DEFAULT,
 				0), -EHOSTUNREACH);
 	ASSERT_EQ(gsock_get_view(self->a, &view, sizeof(view), some, 2), 2);
-	EXPECT_EQ(gsock_send_subset(self->a, some, 2, "12", 2, GROUP_ORDER_NONE,
+	EXPECT_EQ(gsock_send_subset(self->a, some, 2, "12", 2, GROUP_ORDER_FIFO,
 				    0),
 		  0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
-	EXPECT_EQ(gsock_rx_info(self->rx)->order, GROUP_ORDER_NONE);
+	EXPECT_EQ(gsock_rx_info(self->rx)->order, GROUP_ORDER_FIFO);
 	EXPECT_EQ(gsock_send_subset(self->a, some, 0, "1", 1, 0, 0), -EINVAL);
 	EXPECT_EQ(gsock_send_subset(self->a, some, GROUP_TO_MAX + 1, "1", 1, 0,
 				    0),
@@ -313,10 +313,11 @@ TEST(constants_have_names)
 {
 	int i;
 
-	for (i = GROUP_ORDER_NONE; i <= GROUP_ORDER_LOSSY; i++)
+	for (i = GROUP_ORDER_FIFO; i <= GROUP_ORDER_LOSSY; i++)
 		EXPECT_EQ(gsock_order_from_name(gsock_order_name(i)), i);
 	EXPECT_EQ(gsock_order_from_name("tota"), -EINVAL);
 	EXPECT_STREQ(gsock_order_name(GROUP_ORDER_LOSSY + 1), "unknown");
+	EXPECT_STREQ(gsock_order_name(1), "unknown");
 	EXPECT_STREQ(gsock_order_name(-1), "unknown");
 	EXPECT_STREQ(gsock_reason_name(GROUP_REASON_NODE_DOWN), "node down");
 	EXPECT_STREQ(gsock_status_name(GROUP_STATUS_EVICTED), "evicted");

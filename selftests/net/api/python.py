@@ -738,12 +738,12 @@ def test_unknown_events_are_skipped():
         native.rx_event = rx_event
 
 
-def test_default_order_none_is_never_ignored():
-    props = gsock.Props(order=gsock.Order.NONE)
-    both = props._replace(orders=1 << gsock.Order.NONE | 1 << gsock.Order.TOTAL)
-    assert "Order.NONE" in str(refused(errno.EINVAL, gsock.join, "py-order", props=both))
+def test_default_order_must_be_permitted():
+    props = gsock.Props(order=gsock.Order.FIFO)
+    other = props._replace(orders=1 << gsock.Order.TOTAL)
+    assert "order in orders" in str(refused(errno.EINVAL, gsock.join, "py-order", props=other))
     with gsock.join("py-order", props=props) as group:
-        assert group.props.order == gsock.Order.NONE
+        assert group.props.order == gsock.Order.FIFO
 
 
 def test_iteration_ends_after_the_final_view():

@@ -178,9 +178,6 @@ TEST(options_reject_invalid_values)
 	EXPECT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_ORDER, &val, &len));
 	EXPECT_EQ(GROUP_ORDER_TOTAL, val);
 	EXPECT_EQ(0, set_int(fd, GROUP_ORDER, GROUP_ORDER_SAFE));
-	EXPECT_EQ(0, set_int(fd, GROUP_ORDER, GROUP_ORDER_NONE));
-	EXPECT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_ORDER, &val, &len));
-	EXPECT_EQ(GROUP_ORDER_NONE, val);
 	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_LOOPBACK, 2));
 	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_EVENTS, 1 << 20));
 	EXPECT_EQ(0, set_int(fd, GROUP_ORDER, GROUP_ORDER_FIFO));
@@ -551,10 +548,10 @@ TEST(every_order_by_control_message)
 
 	ASSERT_EQ(0, set_int(fd, GROUP_INFO, 1));
 	ASSERT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
-	for (order = GROUP_ORDER_NONE; order <= GROUP_ORDER_SAFE; order++) {
+	for (order = GROUP_ORDER_FIFO; order <= GROUP_ORDER_SAFE; order++) {
 		EXPECT_EQ(0, send_order(fd, order));
 		info = next_info(fd);
-		EXPECT_EQ(order - GROUP_ORDER_NONE + 1, info.position);
+		EXPECT_EQ(order - GROUP_ORDER_FIFO + 1, info.position);
 		EXPECT_EQ(order, info.order);
 		EXPECT_LT(clock, info.lamport);
 		clock = info.lamport;
@@ -589,7 +586,7 @@ TEST(orders_that_the_group_forbids_are_refused)
 	ASSERT_EQ(0, set_int(plain, GROUP_INFO, 1));
 	ASSERT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
 	ASSERT_TRUE(wait_for(plain, POLLOUT) & POLLOUT);
-	for (order = GROUP_ORDER_NONE; order <= GROUP_ORDER_SAFE; order++)
+	for (order = GROUP_ORDER_FIFO; order <= GROUP_ORDER_SAFE; order++)
 		EXPECT_EQ(some >> order & 1 ? 0 : -EINVAL,
 			  send_order(plain, order));
 	/* A member that sets no order uses the group's default order. */

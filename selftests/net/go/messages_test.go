@@ -70,8 +70,7 @@ func TestOrders(tt *testing.T) {
 	t.equal([]any{message.From, message.Order, message.Position},
 		[]any{t.self(g[0]), gsock.Causal, uint64(1)})
 
-	for _, order := range []gsock.Order{gsock.Unordered, gsock.FIFO, gsock.Total, gsock.Safe,
-		gsock.Lossy} {
+	for _, order := range []gsock.Order{gsock.FIFO, gsock.Total, gsock.Safe, gsock.Lossy} {
 		t.ok(g[0].Send(t.ctx, nil, order))
 		t.equal(next[*gsock.Message](t, g[1]).Order, order)
 	}

@@ -339,7 +339,7 @@ check_command 1 'no such group' member show nobody
 check_command 2 'the name of a group is missing' member show
 check_command 2 'the name of a group is missing' cat
 check_command 2 "'a/b' has a byte" cat a/b
-check_command 2 "'total.' is not an order: none, fifo, causal, total or safe" \
+check_command 2 "'total.' is not an order: fifo, causal, total or safe" \
 	cat -o total. room
 check_command 2 'nothing is not an order' cat room -o
 

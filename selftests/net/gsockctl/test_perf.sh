@@ -80,7 +80,7 @@ counted() {
 	measure -t 0.02 "$@" && json_check <"$tmp/json.log" &&
 		[ "$(counter 3 msg_delivered)" = $((before + $(value messages) + 2)) ]
 }
-for order in none fifo causal total safe; do
+for order in fifo causal total safe; do
 	check "order $order: the count is that of the receiving kernel" counted -o $order -s 16
 done
 check 'likewise with the largest message' counted -s 1048576 -r 1

@@ -22,7 +22,7 @@
 
 nodes=5
 groups='red green blue grey'
-orders=${CHAOS_ORDERS:-none fifo causal total safe}
+orders=${CHAOS_ORDERS:-fifo causal total safe}
 faults_max=4
 # Number of chaos_member processes per node. One saturates a slow guest; with more, the
 # script would inject only one fault per minute.

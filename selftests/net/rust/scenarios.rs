@@ -221,12 +221,12 @@ fn messages_have_any_order_and_size() {
     use Order::*;
     let [mut a, mut b] = group([plain().order(Fifo), plain()]);
 
-    for order in [Unordered, Fifo, Causal, Total, Safe, Lossy] {
+    for order in [Fifo, Causal, Total, Safe, Lossy] {
         wait!(a.sender.send_with(b"x", SendOptions::new().order(order))).unwrap();
         assert_eq!((a.message().order, b.message().order), (order, order));
     }
 
-    for (len, position) in [0, 1, 70_000, MESSAGE_MAX].into_iter().zip(6..) {
+    for (len, position) in [0, 1, 70_000, MESSAGE_MAX].into_iter().zip(5..) {
         let data = pattern(len);
         a.send(&data);
         let message = b.message();

@@ -39,7 +39,7 @@ form() {
 
 messages() {
 	local order
-	for order in none fifo causal total safe; do
+	for order in fifo causal total safe; do
 		echo "SecretMessage $order" | on 2 gsockctl cat SecretGroup -o "$order" >/dev/null &&
 			wait_for 10 has 3.log "SecretMessage $order" || return
 	done

@@ -131,8 +131,6 @@ static bool may_overtake(const struct record *a, const struct record *b)
 {
 	if (a->type != REC_MESSAGE || b->type != REC_MESSAGE)
 		return false;
-	if (b->msg->order == GROUP_ORDER_NONE)
-		return true;
 	return b->msg->from != a->msg->from &&
 	       (b->msg->order == GROUP_ORDER_FIFO ||
 		b->msg->order == GROUP_ORDER_LOSSY);

@@ -162,9 +162,11 @@ static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
 {
 	const struct group_props *props = &s->group->props;
 	bool lossy = dest->order == GROUP_ORDER_LOSSY;
+	bool known = dest->order == GROUP_ORDER_DEFAULT ||
+		     (dest->order >= GROUP_ORDER_FIFO && dest->order <= GROUP_ORDER_LOSSY);
 	bool ordered = len || !dest->reply.reason;
 
-	if (dest->order < 0 || dest->order > GROUP_ORDER_LOSSY ||
+	if (!known ||
 	    (ordered && props->orders &&
 	     !(props->orders & 1 << order_of(s, dest))) ||
 	    (dest->reply.id && !dest->to))

@@ -560,7 +560,8 @@ static void gpe_item_check__requests(void **state)
 		{ 8, 1, GPE_LOSSY, 1 }, /* order */
 		{ 8, 1, GPE_LOSSY + 1, 0 },
 		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
-		{ 9, 1, GPE_LEVELS + 1, 0 },
+		{ 9, 1, GPE_LEVELS | BIT(0), 0 },
+		{ 9, 1, BIT(GPE_LOSSY + 1), 0 },
 		{ 10, 1, 0x1f, 1 }, /* flags */
 		{ 10, 1, 0x20, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },

@@ -54,7 +54,7 @@ static void gpe_dispatch_stream__waits_for_a_lost_item(void **state)
 	u_push(net, s[1], GPE_FIFO, 10, 1);
 	u_run(net, U_MS / 4);
 	net->filter = NULL;
-	u_push(net, s[1], GPE_NONE, 10, 2);
+	u_push(net, s[1], GPE_FIFO, 10, 2);
 	u_push(net, s[1], GPE_FIFO, 10, 3);
 	u_wait(net, u_msgs(s[2]) == 3, 1000);
 	assert_int_equal(u_msg(s[2], 0)->tag, 1);
@@ -230,7 +230,7 @@ static void lost_cause(u8 cause, u8 effect)
 	/* Node 2 has delivered the message, so its next messages depend on it. */
 	u_push(net, s[2], effect, 10, 2);
 	u_push(net, s[2], GPE_FIFO, 10, 3);
-	u_push(net, s[2], GPE_NONE, 10, 4);
+	u_push(net, s[2], GPE_FIFO, 10, 4);
 	u_push(net, s[3], GPE_TOTAL, 10, 5);
 	u_run(net, 10 * U_MS);
 	u_kill(net, 1);
@@ -289,9 +289,9 @@ static void gpe_props_level__default_of_the_group(void **state)
 	} c[] = {
 		{ {}, GPE_TOTAL },
 		{ { .order = GPE_SAFE }, GPE_SAFE },
-		{ { .orders = 1 << GPE_NONE }, GPE_NONE },
+		{ { .orders = GPE_LEVELS }, GPE_TOTAL },
 		{ { .order = GPE_CAUSAL,
-		    .orders = 1 << GPE_CAUSAL | 1 << GPE_NONE },
+		    .orders = 1 << GPE_CAUSAL | 1 << GPE_FIFO },
 		  GPE_CAUSAL },
 	};
 	u32 i;

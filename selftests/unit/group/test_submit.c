@@ -42,16 +42,17 @@ static void gpe_submit_check__levels(void **state)
 	u32 level;
 
 	(void)state;
-	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+	for (level = GPE_FIFO; level <= GPE_SAFE; level++)
 		assert_int_equal(u_send(net, a, level, 1, 1),
 				 level == GPE_TOTAL ? 0 : -EINVAL);
 	u_free(net);
 	net = pair(NULL);
-	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+	for (level = GPE_FIFO; level <= GPE_SAFE; level++)
 		assert_int_equal(u_send(net, a, level, 1, level), 0);
 	assert_int_equal(u_send(net, a, GPE_LEVEL_DEFAULT + 1, 1, 1), -EINVAL);
 	assert_int_equal(u_send(net, a, 255, 1, 1), -EINVAL);
-	u_wait(net, u_msgs(b) == 5, 1000);
+	assert_int_equal(u_send(net, a, 0, 1, 1), -EINVAL);
+	u_wait(net, u_msgs(b) == 4, 1000);
 	u_free(net);
 }
 
@@ -153,7 +154,7 @@ static void gpe_submit_dsts__reaches_only_destinations(void **state)
 	u32 level, i;
 
 	(void)state;
-	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+	for (level = GPE_FIFO; level <= GPE_SAFE; level++)
 		assert_int_equal(u_send_some(net, a, to, 4, level, 900,
 					     level + 1), 0);
 	/* A best-effort message may be reordered, so give it no tag. */
@@ -164,13 +165,13 @@ static void gpe_submit_dsts__reaches_only_destinations(void **state)
 	assert_int_equal(u_send_some(net, a, to, 1, GPE_TOTAL, 5000, 9), 0);
 	u_run(net, 100 * U_MS);
 	assert_int_equal(u_msgs(a), 0);
-	assert_int_equal(u_msgs(b), 7);
-	assert_int_equal(u_msgs(c), 8);
-	assert_int_equal(u_msgs(d), 7);
-	assert_int_equal(u_msgs(client), 6);
+	assert_int_equal(u_msgs(b), 6);
+	assert_int_equal(u_msgs(c), 7);
+	assert_int_equal(u_msgs(d), 6);
+	assert_int_equal(u_msgs(client), 5);
 	assert_true(u_got(c, 7) && !u_got(b, 7) && u_got(b, 9) && !u_got(c, 9));
-	assert_int_equal(u_msg(c, 7)->len, 0);
-	assert_int_equal(u_msg(c, 7)->position, 0);
+	assert_int_equal(u_msg(c, 6)->len, 0);
+	assert_int_equal(u_msg(c, 6)->position, 0);
 	/* If one destination is not a member, no copy is sent. */
 	for (i = 0; i < 4; i++) {
 		memcpy(more, to, sizeof(to));
@@ -186,7 +187,7 @@ static void gpe_submit_dsts__reaches_only_destinations(void **state)
 	assert_int_equal(u_send_some(net, a, to, 2, GPE_FIFO,
 				     GPE_MSG_MAX / 2 + 1, 10), -EMSGSIZE);
 	u_run(net, 100 * U_MS);
-	assert_int_equal(u_msgs(b) + u_msgs(c) + u_msgs(d) + u_msgs(client), 28);
+	assert_int_equal(u_msgs(b) + u_msgs(c) + u_msgs(d) + u_msgs(client), 24);
 	push_some(net, to + 1, 2, GPE_MSG_MAX, 11);
 	u_wait(net, u_got(c, 11) && u_got(d, 11), 2000);
 	push_some(net, to, 2, GPE_MSG_MAX / 2, 12);

@@ -376,6 +376,7 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	ev.submit.handle = &a->base.local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
+	ev.submit.level = GPE_FIFO;
 	ev.submit.dsts = dsts;
 	ev.submit.n_dsts = 2;
 	net->filter = no_acks;

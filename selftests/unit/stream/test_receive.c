@@ -203,7 +203,7 @@ static void gpe_wire_decode_run__takes_equal_messages(void **state)
 	u32 level, i;
 
 	(void)state;
-	for (level = GPE_NONE; level <= GPE_SAFE; level++) {
+	for (level = GPE_FIFO; level <= GPE_SAFE; level++) {
 		struct u_net *net = begin_with(level, MSG_LEN, MSGS);
 
 		u_gro(net, 1, 0, packet, seg);

@@ -506,12 +506,22 @@ static void gpe_wire_item__vector_round_trip(void **state)
 	}
 }
 
+static void gpe_wire_decode__message_needs_a_level(void **state)
+{
+	struct w_pkt w;
+
+	(void)state;
+	ext_fill(&w, GPE_FIFO, 0);
+	assert_int_equal(w_decode(&w), 0);
+	ext_fill(&w, 0, 0);
+	assert_int_equal(w_decode(&w), BAD(MALFORMED));
+}
+
 static void gpe_wire_decode__extension_ranges(void **state)
 {
 	/* After 36 header bytes: lamport 8, record 8, 2 entries of 8. */
 	static const struct w_case cases[] = {
 		{ ITEM + 1, 1, GPE_FIFO, 0 }, /* no vector clock allowed */
-		{ ITEM + 1, 1, GPE_NONE, 0 },
 		{ ITEM + 1, 1, GPE_SAFE, 1 },
 		{ ITEM + 2, 2, 0, 0 },
 		{ ITEM + 2, 2, 8, 0 },
@@ -581,7 +591,7 @@ static void gpe_wire_decode__item_ranges(void **state)
 		{ ITEM, 1, GPE_IT_UNICAST, 0 }, /* without destination */
 		{ ITEM, 1, GPE_IT_N, 0 },
 		{ ITEM, 1, 255, 0 },
-		{ ITEM + 1, 1, 0x80 | GPE_NONE,
+		{ ITEM + 1, 1, 0x80 | GPE_FIFO,
 		  0 }, /* level: shorter extension */
 		{ ITEM + 1, 1, 0x80 | GPE_SAFE, 1 },
 		{ ITEM + 1, 1, 0x80 | (GPE_SAFE + 1), 0 },
@@ -1119,6 +1129,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_item__chunk),
 		cmocka_unit_test(gpe_wire_item__rpc_round_trip),
 		cmocka_unit_test(gpe_wire_item__vector_round_trip),
+		cmocka_unit_test(gpe_wire_decode__message_needs_a_level),
 		cmocka_unit_test(gpe_wire_decode__extension_ranges),
 		cmocka_unit_test(gpe_wire_decode__head_ranges),
 		cmocka_unit_test(gpe_wire_decode__header_of_the_largest_size),

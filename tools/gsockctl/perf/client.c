@@ -235,7 +235,7 @@ static bool take_echo(struct client *c, struct server *server, uint64_t sent_ns)
 	histogram_add(&c->result.side->rtt, c->rtt_ns);
 	histogram_add(&c->interval.rtt, c->rtt_ns);
 
-	/* Unordered probes may overtake each other. */
+	/* A repeated echo is no progress. */
 	if (sent_ns <= server->echoed)
 		return true;
 	server->echoed = sent_ns;
@@ -616,7 +616,7 @@ static int finish(struct client *c)
 	uint64_t credit_ns = 0;
 	int ret;
 
-	ret = request(c, PHASE_ENDING, PERF_END, result->messages);
+	ret = request(c, PHASE_ENDING, PERF_END, 0);
 	if (ret)
 		return ret;
 	result->duration_ns = now_ns() - c->start_ns;

@@ -7,7 +7,7 @@
  *	BEGIN			-> READY	the server starts to count
  *	DATA
  *	PROBE (send time)	-> ECHO		is counted like DATA; gives one round trip
- *	END (messages sent)	-> REPORT	when the server has read that many
+ *	END			-> REPORT	says how many messages the server has read
  *
  * Only the client's clock is ever compared with itself, so the clocks of the hosts need not
  * agree. All numbers are big-endian.
@@ -36,7 +36,7 @@ enum perf_type {
 /**
  * struct perf_header - the start of every message; DATA and PROBE continue with zeros
  * @type: enum perf_type
- * @value: PROBE, ECHO: the client's time in ns; END, REPORT: a number of messages
+ * @value: PROBE, ECHO: the client's time in ns; REPORT: a number of messages
  */
 struct perf_header {
 	uint64_t type;

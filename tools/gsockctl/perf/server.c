@@ -26,8 +26,6 @@
 /* With --rate, the server may be this far ahead of its schedule, or catch up on as much. */
 #define PACE_SLACK_NS NS_PER_MS
 
-enum phase { PHASE_IDLE, PHASE_COUNTING, PHASE_DRAINING };
-
 /**
  * struct server - state of gsockctl perf server
  * @s: its membership
@@ -35,9 +33,8 @@ enum phase { PHASE_IDLE, PHASE_COUNTING, PHASE_DRAINING };
  * @done: with --once, its client has left
  * @client: the current client; its node is 0 if there is none
  * @client_name: its name
- * @phase: PHASE_COUNTING after BEGIN, and PHASE_DRAINING from END until the report
+ * @counting: it has read BEGIN, but not yet END
  * @messages: messages read since BEGIN
- * @expected: the number in END
  * @start_ns: time of BEGIN
  * @start: the load counters at that time
  * @idle_ns: total of the waits for messages since then
@@ -51,9 +48,8 @@ struct server {
 	bool done;
 	struct group_member client;
 	char client_name[NAME_TEXT_MAX];
-	enum phase phase;
+	bool counting;
 	uint64_t messages;
-	uint64_t expected;
 	uint64_t start_ns;
 	struct load_sample start;
 	uint64_t idle_ns;
@@ -142,7 +138,7 @@ static int begin_run(struct server *server)
 	if (err)
 		return kernel_error(server->s.cmd, server->s.ctx, err);
 
-	server->phase = PHASE_COUNTING;
+	server->counting = true;
 	server->messages = 0;
 	server->idle_ns = 0;
 	server->start_ns = now_ns();
@@ -169,7 +165,7 @@ static int end_run(struct server *server)
 		.retransmits = htobe64(load.retransmits),
 	};
 	server->reply_len = sizeof(server->reply);
-	server->phase = PHASE_IDLE;
+	server->counting = false;
 	show_run(server, true);
 	return 0;
 }
@@ -195,7 +191,7 @@ static int handle_message(struct server *server)
 {
 	uint64_t value;
 	enum perf_type type = session_parse(&server->s, &value);
-	int ret = 0;
+	int ret;
 
 	if (type == PERF_INVALID ||
 	    !session_is_from(&server->s, &server->client)) {
@@ -206,28 +202,23 @@ static int handle_message(struct server *server)
 		return begin_run(server);
 
 	/* This server has joined in the middle of a measurement. */
-	if (server->phase == PHASE_IDLE)
+	if (!server->counting)
 		return 0;
 
-	if (type == PERF_END) {
-		server->phase = PHASE_DRAINING;
-		server->expected = value;
-	} else if (type == PERF_DATA || type == PERF_PROBE) {
-		server->messages++;
-		ret = pace(server);
-	} else {
+	if (type == PERF_END)
+		return end_run(server);
+	if (type != PERF_DATA && type != PERF_PROBE) {
 		server->s.ignored++;
+		return 0;
 	}
+
+	server->messages++;
+	ret = pace(server);
 	if (ret)
 		return ret;
 
 	if (type == PERF_PROBE)
 		set_reply(server, PERF_ECHO, value);
-
-	/* Unordered messages may arrive after END. */
-	if (server->phase == PHASE_DRAINING &&
-	    server->messages >= server->expected)
-		return end_run(server);
 	return 0;
 }
 
@@ -253,12 +244,12 @@ static void handle_view(struct server *server)
 	if (same_member(&client, &server->client))
 		return;
 
-	if (server->phase != PHASE_IDLE)
+	if (server->counting)
 		show_run(server, false);
 	if (server->s.options->once && server->start_ns)
 		server->done = true;
 
-	server->phase = PHASE_IDLE;
+	server->counting = false;
 	server->reply_len = 0;
 	server->client = client;
 	if (client.node)
@@ -273,7 +264,7 @@ static int wait_idle(struct server *server)
 	uint64_t since = now_ns();
 	int ret;
 
-	if (server->phase == PHASE_IDLE)
+	if (!server->counting)
 		return session_wait(&server->s, events, NEVER);
 
 	ret = session_wait(&server->s, events, since + WAIT_MAX_NS);

@@ -378,8 +378,7 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):
-        "invalid Props: include order in orders, exclude "
-        "Order.TOTAL from them if order is Order.NONE, and keep "
+        "invalid Props: include order in orders, and keep "
         "each value in the range that group(7) gives",
 }
 

@@ -28,7 +28,6 @@ class Order(_Constant):
     """Delivery order of a message.
 
     * ``DEFAULT``: the order of the group
-    * ``NONE``: reliable, unordered
     * ``FIFO``: in the order of each sender
     * ``CAUSAL``: after all messages that the sender had received
     * ``TOTAL``: in the same order at all members
@@ -38,7 +37,6 @@ class Order(_Constant):
 
     UNKNOWN = -1
     DEFAULT = 0
-    NONE = 1
     FIFO = 2
     CAUSAL = 3
     TOTAL = 4
@@ -263,8 +261,7 @@ class ClientLeft(NamedTuple):
 class Props(NamedTuple):
     """Properties of a group. In a request, 0 requests nothing.
 
-    order: the default order. A group whose default is Order.NONE does not permit
-    Order.TOTAL.
+    order: the default order.
     orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
     message size in bytes. mode: permission bits, by default 0o600; a client needs
     write, and a member read and write. The mode applies only if the join creates the group, so check

@@ -47,7 +47,6 @@ pub const GROUP_CMSG_VIEW: i32 = 3;
 pub const GROUP_CMSG_QUERY: i32 = 4;
 pub const GROUP_CMSG_REPLY: i32 = 5;
 
-pub const GROUP_ORDER_NONE: u32 = 1;
 pub const GROUP_ORDER_FIFO: u32 = 2;
 pub const GROUP_ORDER_CAUSAL: u32 = 3;
 pub const GROUP_ORDER_TOTAL: u32 = 4;

@@ -60,8 +60,6 @@ impl fmt::Display for ViewId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Order {
-    /// Reliable, in any order.
-    Unordered,
     /// After the earlier messages of its sender.
     Fifo,
     /// After all messages that its sender had received.
@@ -79,7 +77,6 @@ pub enum Order {
 impl Order {
     pub(crate) fn to_raw(self) -> u32 {
         match self {
-            Order::Unordered => GROUP_ORDER_NONE,
             Order::Fifo => GROUP_ORDER_FIFO,
             Order::Causal => GROUP_ORDER_CAUSAL,
             Order::Total => GROUP_ORDER_TOTAL,
@@ -91,7 +88,6 @@ impl Order {
     /// An unknown order counts as the one that promises least.
     pub(crate) fn from_raw(order: u32) -> Self {
         match order {
-            GROUP_ORDER_NONE => Order::Unordered,
             GROUP_ORDER_FIFO => Order::Fifo,
             GROUP_ORDER_CAUSAL => Order::Causal,
             GROUP_ORDER_TOTAL => Order::Total,

@@ -49,8 +49,9 @@ struct sim_check {
 	bool ended;
 };
 
-static const char *const levels[] = { "none", "fifo", "causal", "total",
-				      "safe" };
+static const char *const levels[] = {
+	[GPE_FIFO] = "fifo", "causal", "total", "safe"
+};
 
 /* Write an event of @m to the history. @fmt formats additional fields. */
 static void note(const struct sim_member *m, const char *event,

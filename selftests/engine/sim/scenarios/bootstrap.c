@@ -21,7 +21,7 @@ static void form_with_state(u32 nodes)
 	S.mix.leave = 0;
 	S.mix.mass_change = 0;
 	S.mix.send = 200;
-	set_levels(0, 0, 0, 1, 3);
+	set_levels(0, 0, 1, 3);
 	for (group = 0; group < S.n_groups; group++)
 		S.group_nodes[group] = nodes;
 	form_cluster();

@@ -51,7 +51,7 @@ static void send_from(u32 node, u8 level, u32 n)
 
 static u8 draw_level(void)
 {
-	return between(GPE_NONE, GPE_SAFE);
+	return between(GPE_FIFO, GPE_SAFE);
 }
 
 /* Drop all that @from sends to @to in the region of these two nodes. */
@@ -353,7 +353,7 @@ static void ingress_orphan(void)
 	send_from(cause, GPE_CAUSAL, 1);
 	run_ms(SETTLE_MS);
 	send_from(ingress, between(GPE_CAUSAL, GPE_TOTAL), 1);
-	send_from(client, between(GPE_NONE, GPE_TOTAL), 1);
+	send_from(client, between(GPE_FIFO, GPE_TOTAL), 1);
 	run_ms(SETTLE_MS);
 
 	crash(bit(ingress) | bit(cause));

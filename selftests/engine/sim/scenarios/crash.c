@@ -247,7 +247,7 @@ static void lost_with_reader(bool senior, const char *what)
 static void cause_lost(void)
 {
 	busy_group(2);
-	set_levels(0, 0, 1, 0, 0);
+	set_levels(0, 1, 0, 0);
 	lost_with_reader(false, "the rest should continue without the message");
 }
 
@@ -255,7 +255,7 @@ static void cause_lost(void)
 static void record_lost(void)
 {
 	busy_group(2);
-	set_levels(0, 0, 0, 1, 2);
+	set_levels(0, 0, 1, 2);
 	lost_with_reader(true, "the rest should order the remaining messages");
 }
 
@@ -269,7 +269,7 @@ static void safe_lost(void)
 
 	busy_group(1);
 	S.mix.send = 40;
-	set_levels(0, 0, 0, 0, 1);
+	set_levels(0, 0, 0, 1);
 	empty_cluster();
 	a = at_rank(0, 0);
 	b = at_rank(1, 0);
@@ -292,7 +292,7 @@ static void marker_lost(void)
 	u32 a, d, i;
 
 	busy_group(sim_chance(500) ? 2 : 12);
-	set_levels(0, 3, 2, 1, 0);
+	set_levels(3, 2, 1, 0);
 	empty_cluster();
 	d = at_rank(3, 0);
 	a = at_rank(sim_rand(3), 0);
@@ -316,7 +316,7 @@ static void marker_evicted(void)
 	u32 a, i, nodes = 0;
 
 	busy_group(2);
-	set_levels(0, 1, 0, 0, 0);
+	set_levels(1, 0, 0, 0);
 	gpe_shim_marker_deps = between(1, 3);
 	empty_cluster();
 	for (i = 0; i < 3; i++)
@@ -342,7 +342,7 @@ static void marker_unstable(void)
 	u32 a, b, d, i;
 
 	busy_group(2);
-	set_levels(1, 2, 2, 0, 0);
+	set_levels(3, 2, 0, 0);
 	empty_cluster();
 	d = at_rank(4, 0);
 	a = at_rank(sim_rand(4), 0);
@@ -368,7 +368,7 @@ static void record_unstable(void)
 	u32 a, b, d, i;
 
 	busy_group(2);
-	set_levels(0, 2, 2, 3, 0);
+	set_levels(2, 2, 3, 0);
 	gpe_shim_sets_max = 0;
 	empty_cluster();
 	a = at_rank(0, 0);
@@ -394,7 +394,7 @@ static void total_unstable(void)
 	u32 a, b, i;
 
 	busy_group(2);
-	set_levels(0, 0, 0, 1, 0);
+	set_levels(0, 0, 1, 0);
 	empty_cluster();
 	a = at_rank(0, 0);
 	b = at_rank(1 + sim_rand(4), 0);

@@ -123,7 +123,7 @@ static void latency_pause(void)
 	start(all());
 	run_ms(50);
 	pause_nodes(all(), between(500, 3000));
-	set_levels(0, 0, 0, 100, 0);
+	set_levels(0, 0, 100, 0);
 	expect_view(all(), 3000 + FORM_MS + BOUND_MS + rtts_ms(12),
 		    "a slow cluster should form after a pause");
 }

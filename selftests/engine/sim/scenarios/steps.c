@@ -505,9 +505,8 @@ u32 await_proposer(void)
 	return SIM_NODES;
 }
 
-void set_levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe)
+void set_levels(u32 fifo, u32 causal, u32 total, u32 safe)
 {
-	S.mix.level[GPE_NONE] = none;
 	S.mix.level[GPE_FIFO] = fifo;
 	S.mix.level[GPE_CAUSAL] = causal;
 	S.mix.level[GPE_TOTAL] = total;

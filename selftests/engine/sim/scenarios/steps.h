@@ -99,6 +99,6 @@ u32 n_sent(u32 from, u32 to, enum gpe_pkt_type type);
 void await_sent(u32 from, u32 to, enum gpe_pkt_type type, u32 ms);
 void await_epoch(u32 i, u64 after, u32 ms);
 /* Set the weights with which applications choose the order levels. */
-void set_levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe);
+void set_levels(u32 fifo, u32 causal, u32 total, u32 safe);
 
 #endif /* SIM_STEPS_H */

@@ -78,7 +78,7 @@ static void expect_delivery(u32 sender, u32 members)
 
 	for (i = 0; i < MESSAGES && !S.failed && !sock_of(sender, 0)->pending;
 	     i++) {
-		sim_multicast(sock_of(sender, 0), between(GPE_NONE, GPE_SAFE),
+		sim_multicast(sock_of(sender, 0), between(GPE_FIFO, GPE_SAFE),
 			      1000);
 		run_ms(10);
 	}

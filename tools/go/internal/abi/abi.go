@@ -64,7 +64,6 @@ const (
 // Delivery orders.
 const (
 	GROUP_ORDER_DEFAULT = 0
-	GROUP_ORDER_NONE    = 1
 	GROUP_ORDER_FIFO    = 2
 	GROUP_ORDER_CAUSAL  = 3
 	GROUP_ORDER_TOTAL   = 4
