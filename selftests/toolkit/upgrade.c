@@ -271,12 +271,21 @@ static void propose_version(struct sim_proc *p)
 
 SIM_SCENARIO(upgrade, unknown_entry)
 {
+	uint64_t index;
 	int i;
 
 	depot_start(0, 1);
+	index = rsm_index(H(0)->rsm);
 	sim_call(H(0)->proc, propose_unknown);
-	for (i = 0; i < 3; i++)
-		expect_refusal(i, "kind 99");
+	expect_refusal(1, "kind 99");
+	expect_refusal(2, "kind 99");
+
+	/* The loss of both followers can end the term before the sequencer reaches the entry. */
+	SIM_AWAIT(H(0)->error || !rsm_serving(H(0)->rsm), DEPOT_WAIT_MS);
+	if (H(0)->error)
+		expect_refusal(0, "kind 99");
+	else
+		SIM_CHECK(rsm_index(H(0)->rsm) == index);
 
 	for (i = 0; i < 3; i++)
 		depot_run(i, 1);
