@@ -824,10 +824,11 @@ static void gsk_udp_start(struct gsk_udp *udp, struct socket *sock)
 /* Ensure that the slot *@udp of @brr exists. Return 0 or -ENOMEM. */
 static int gsk_udp_need_slot(struct gsk_bearer *brr, struct gsk_udp **udp)
 {
+	if (*udp)
+		return 0;
+
 	/* Pairs with smp_load_acquire() in gsk_udp_backlog(). */
-	if (!*udp)
-		smp_store_release(udp,
-				  gsk_udp_alloc(brr, udp == &brr->mcast_sock));
+	smp_store_release(udp, gsk_udp_alloc(brr, udp == &brr->mcast_sock));
 	return *udp ? 0 : -ENOMEM;
 }
 

@@ -99,11 +99,12 @@ static int gsk_udp_backlog(const struct gsk_bearer *brr)
 	int i, bytes = 0;
 
 	for (i = 0; i < GSK_UDP_SOCKS_MAX; i++) {
-		/* Pairs with smp_store_release() in gsk_udp_need_slot(). */
-		const struct gsk_udp *udp =
-			smp_load_acquire(&brr->ucast_socks[i]);
-		const struct sock *sk = udp ? rcu_dereference(udp->sk) : NULL;
+		const struct gsk_udp *udp;
+		const struct sock *sk;
 
+		/* Pairs with smp_store_release() in gsk_udp_need_slot(). */
+		udp = smp_load_acquire(&brr->ucast_socks[i]);
+		sk = udp ? rcu_dereference(udp->sk) : NULL;
 		if (sk)
 			bytes += sk_rmem_alloc_get(sk);
 	}

@@ -59,8 +59,7 @@ struct gpe_proposer {
 	struct gpe_cut *cut; /* @n_cut entries, sorted */
 	u32 n_cut;
 	u64 epoch; /* highest gpe_promise.epoch */
-	u32 record_votes
-		[GPE_SIDES]; /* new cluster: all votes of the value's record */
+	u32 record_votes[GPE_SIDES]; /* new cluster: all votes of its record */
 	u32 unanimous; /* new cluster: its nodes if all have to accept, else 0 */
 	u32 n; /* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];
