@@ -45,7 +45,7 @@ measure_readers() {
 	wait_for 10 group_has 1 sleepers 20 &&
 		probe "netns=$(stat -L -c %i /run/netns/n1)" &&
 		on 5 paced_member send sleepers 21 total 64 100 500 >"$dir/paced" || return
-	locks=$(<$count) deliveries=$((20 * $(field sent "$dir/paced")))
+	locks=$(<"$count") deliveries=$((20 * $(field sent "$dir/paced")))
 	rmmod receive_probe
 }
 
@@ -105,6 +105,7 @@ queued_kbytes() {
 	echo $((bytes / 1024))
 }
 
+# shellcheck disable=SC2016 # The dollar is for awk.
 datagrams_sent() { on "$1" awk '/^Udp: [0-9]/ { print $5 }' /proc/net/snmp; }
 has_sent_over() { [ "$(datagrams_sent "$1")" -gt "$2" ]; }
 

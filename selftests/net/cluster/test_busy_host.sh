@@ -23,7 +23,7 @@ explain() { tail -n 3 "$logs"/*; }
 start() { launch "$1" "$logs/$1" /bin/nsenter "-n/run/netns/n$2" "${@:3}"; }
 
 start_threads() {
-	launch threads "$logs/threads" busy_threads $THREADS
+	launch threads "$logs/threads" busy_threads "$THREADS"
 	wait_for 20 grep -q ready "$logs/threads"
 }
 
@@ -44,7 +44,7 @@ undisturbed() {
 	start reader3 3 bulk_member read "g$1"
 	start sender 1 /usr/bin/chrt -f 5 bulk_member flood "g$1" 3 "$1" $((8 << 20))
 	packets=$(counter 2 rx_packets)
-	pause $LOAD_SECONDS
+	pause "$LOAD_SECONDS"
 	packets=$(($(counter 2 rx_packets) - packets))
 	after=$(suspensions 1 2 3)
 	kill_bg sender threads reader2 reader3
@@ -76,7 +76,7 @@ view_changes() {
 	local i
 	wait_for 60 all_in_view 3 1 2 3 || return
 	for i in 1 2 3; do
-		start "groups$i" $i many_groups 4000 hold
+		start "groups$i" "$i" many_groups 4000 hold
 		wait_for 60 grep -q joined "$logs/groups$i" || return
 	done
 	start reader2 2 paced_member read small

@@ -39,14 +39,14 @@ check 'so do eight nodes with 1 MiB' exchange lockstep 8 2 $largest
 # In fifo order, this program would deadlock if it blocked in send().
 as_fast_as_small() {
 	exchange poll 3 192 $((largest / 64)) && small_ms=$ms || return
-	exchange poll 3 3 $largest && ((ms <= 2 * small_ms))
+	exchange poll 3 3 "$largest" && ((ms <= 2 * small_ms))
 }
 ms=0 small_ms=0
 check_timing 'a loop with poll() is about as fast with 1 MiB as with 16 KiB' as_fast_as_small
 echo "# 3 MiB from each of three nodes: $small_ms ms in messages of 16 KiB, $ms ms in 1 MiB"
 
 cgroup=/tmp/cg2/large
-charged() { (($(sed -n 's/^sock //p' $cgroup/memory.stat) >= $1)); }
+charged() { (($(sed -n 's/^sock //p' "$cgroup"/memory.stat) >= $1)); }
 
 # stalled_member GROUP: node 1 does not read, and each of the others tries to send twice.
 stalled_member() {
@@ -54,14 +54,14 @@ stalled_member() {
 	rm -f "$logs"/*
 	# shellcheck disable=SC2016
 	launch m1 "$logs/1" /bin/nsenter -n/run/netns/n1 sh -c 'echo $$ >"$0" && exec "$@"' \
-		$cgroup/cgroup.procs large_member stall "$1" 1 7 0
+		"$cgroup"/cgroup.procs large_member stall "$1" 1 7 0
 	wait_for 10 group_has 1 "$1" 1 || return
-	for i in {2..8}; do start "$i" send "$1" 1 2 $largest; done
+	for i in {2..8}; do start "$i" send "$1" 1 2 "$largest"; done
 }
 
 one_message_each() {
 	local i
-	cgroup_up $cgroup && stalled_member stalled || return
+	cgroup_up "$cgroup" && stalled_member stalled || return
 	for i in {2..8}; do wait_for 20 grep -qx 'sent 1' "$logs/$i" || return; done
 	wait_for 10 charged $((7 * largest)) && [ "$(<"$logs/1")" = 'queued 7' ]
 }
@@ -70,7 +70,7 @@ check_in_guest 'a member that does not read gets one message of each node, and i
 stop_all
 
 evicted_at_limit() {
-	echo 8M >$cgroup/memory.max && stalled_member limited || return
+	echo 8M >"$cgroup"/memory.max && stalled_member limited || return
 	wait_for 20 exited m1 && unset 'pid[m1]' && grep -qx evicted "$logs/1"
 }
 check_in_guest 'it is evicted if its cgroup cannot pay for them' evicted_at_limit

@@ -28,8 +28,8 @@ transfers=0
 transfer() {
 	local group=transfer$((++transfers))
 
-	launch receiver "$logs/receiver" on "$2" bench_throughput recv $group
-	on "$1" timeout 30 bench_throughput send $group "$3" 30 2 "$4" >"$logs/sender" &&
+	launch receiver "$logs/receiver" on "$2" bench_throughput recv "$group"
+	on "$1" timeout 30 bench_throughput send "$group" "$3" 30 2 "$4" >"$logs/sender" &&
 		wait "${pid[receiver]}"
 }
 both_ways() { transfer 1 2 "$@" && transfer 2 1 "$@"; }

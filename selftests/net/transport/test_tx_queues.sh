@@ -23,8 +23,8 @@ cluster() {
 	ip netns add n1 && ip netns add n2 &&
 		ip -n n1 link add eth0 numtxqueues 2 type veth peer name eth0 netns n2 || return
 	for i in 1 2; do
-		ip -n n$i addr add "$(addr $i)/24" dev eth0 && ip -n n$i link set eth0 up &&
-			node_config $i 2 || return
+		ip -n n"$i" addr add "$(addr "$i")/24" dev eth0 && ip -n n"$i" link set eth0 up &&
+			node_config "$i" 2 || return
 	done
 	ctl 1 node set dscp "${dscp[normal]}" bulk-dscp "${dscp[bulk]}" &&
 		wait_for 20 all_in_view 2 1 2

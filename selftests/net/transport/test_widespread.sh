@@ -19,8 +19,8 @@ explain() { wc -l "$logs"/*.log; cat "$logs/errors"; }
 cluster() {
 	local i
 	bridge_up
-	for i in $(seq $size); do link_up "$i" || return; done
-	for i in $(seq $size); do
+	for i in $(seq "$size"); do link_up "$i" || return; done
+	for i in $(seq "$size"); do
 		cat >"$logs/conf" <<-END
 			node set id $i cluster widespread bootstrap-expect $size
 			node set heartbeat $((100 * slow))ms detect $((1200 * slow))ms
@@ -29,14 +29,14 @@ cluster() {
 		END
 		ctl "$i" restore "$logs/conf" || return
 	done
-	wait_for 30 view_is 1 $size || return
+	wait_for 30 view_is 1 "$size" || return
 
 	bystander=$(node_at 0) sender=$(node_at 1)
-	for i in $(seq $size); do
+	for i in $(seq "$size"); do
 		/bin/nsenter "-n/run/netns/n$i" member -g most -s -l "$logs/$i.log" 2>>"$logs/errors" &
 		pid[member$i]=$!
 	done
-	wait_for 30 members_are $size
+	wait_for 30 members_are "$size"
 }
 
 members_are() { last_view "$logs/$sender.log" "$1"; }
@@ -44,8 +44,8 @@ members_are() { last_view "$logs/$sender.log" "$1"; }
 # Succeed if each running member has logged all messages.
 has_all() {
 	local i
-	for i in $(seq $size); do
-		[ -z "${pid[member$i]-}" ] || [ "$(grep -c ^message "$logs/$i.log")" = $sent ] || return
+	for i in $(seq "$size"); do
+		[ -z "${pid[member$i]-}" ] || [ "$(grep -c ^message "$logs/$i.log")" = "$sent" ] || return
 	done
 }
 
@@ -57,7 +57,7 @@ burst() {
 	local before
 	rm -f "$logs/begin"
 	/bin/nsenter "-n/run/netns/n$sender" member -g most -s -l /dev/null -b "$logs/begin" \
-		-z $bytes -r $messages 2>>"$logs/errors" &
+		-z "$bytes" -r "$messages" 2>>"$logs/errors" &
 	pid[sender]=$!
 	wait_for 20 members_are $(($1 + 1)) || return
 
@@ -78,7 +78,7 @@ costs_few_copies() { echo "$cost bytes for a message" && ((cost < 5 * bytes)); }
 # group's state in the socket layer when the member has ended.
 start_observers() {
 	local enter="echo 0 >$cgroup/cgroup.procs; exec /bin/nsenter -n/run/netns/n$bystander"
-	cgroup_up $cgroup || return
+	cgroup_up "$cgroup" || return
 	launch tap "$logs/tap" bash -c "$enter gsockctl -j tap most"
 	launch client "$logs/client" bash -c "$enter paced_member connect most"
 	wait_for 20 grep -q ready "$logs/client"
