@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# `make check-all T=^upgrade`: follows "Upgrading" in admin-guide.rst with two real modules.
+# `make check-all T=^upgrade`: a rolling upgrade and a rollback, with two real modules.
 # Guest a has the module of this tree, and guest b the one with next_version.patch. A
 # node is upgraded or rolled back by moving it to the other guest, with its address, its
 # saved configuration and its disk. Each node has a replica of a store, a member of

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Follows "Upgrading a store" in admin-guide.rst with two builds of gsock: that of this tree, and
+# Follows VERSIONS in gsock-store(1) with two builds of gsock: that of this tree, and
 # gsock-next, which has next_store.patch. Clients of this tree never stop writing.
 set -u
 # shellcheck source=selftests/net/lib.sh

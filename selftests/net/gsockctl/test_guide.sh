@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Runs the recipes of the administrator's guide, except for apt, while a client writes to
 # the store. After each recipe, the store has all writes that it has confirmed.
+# packaging/upgrade.sh runs the recipes of "Upgrading", which need two releases.
 # check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst tools/docs/troubleshooting.rst'
 set -u
 # shellcheck source=selftests/net/lib.sh
@@ -50,9 +51,6 @@ overfill() {
 	head -c 200000 /dev/zero | on 1 gsock kv put conf /junk/1 && on 1 gsock store quota conf 100K
 }
 check 'a full store' eval 'overfill && works "A full store"'
-for host in db2 db3; do check "upgrading a store: $host" works 'Upgrading a store' "s/db1/$host/"; done
-check 'upgrading' works Upgrading
-check 'rolling back' works 'Rolling back'
 
 # The store loses the writes after the backup or the snapshot, but reuses no number.
 # shellcheck disable=SC2016 # The lock's command expands this.
