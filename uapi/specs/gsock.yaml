@@ -9,6 +9,8 @@ name: gsock
 # Only the legacy schema allows uns-admin-perm. Nothing else here needs it.
 protocol: genetlink-legacy
 uapi-header: linux/group_netlink.h
+# libgsock refuses a module with another version. Only an incompatible change raises it.
+version: 2
 
 doc: |
   Configuration and inspection of AF_GROUP.

@@ -37,7 +37,7 @@ struct gsock_recs {
  * @cmd: command of the last request, which determines the attribute set of
  *	@attr
  * @attr: the offending attribute, or 0
- * @text: the extended ACK message, or our own if the module is not loaded
+ * @text: the extended ACK message, or our own if the module is absent or incompatible
  */
 struct gsock_ctx {
 	struct nl_sock *sk;

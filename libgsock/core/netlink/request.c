@@ -11,7 +11,6 @@
 #include <time.h>
 #include <linux/netlink.h>
 #include <netlink/attr.h>
-#include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
 #include "netlink.h"
 
@@ -302,24 +301,88 @@ const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 
 /* ---- requests ---- */
 
+/* What the controller of generic netlink says about the module's family. */
+struct family {
+	int id;
+	uint32_t version;
+};
+
+static int on_family(struct nl_msg *msg, void *arg)
+{
+	static struct nla_policy policy[CTRL_ATTR_VERSION + 1] = {
+		[CTRL_ATTR_FAMILY_ID] = { .type = NLA_U16 },
+		[CTRL_ATTR_VERSION] = { .type = NLA_U32 },
+	};
+	struct nlattr *attrs[CTRL_ATTR_VERSION + 1];
+	struct family *family = arg;
+
+	if (genlmsg_parse(nlmsg_hdr(msg), 0, attrs, CTRL_ATTR_VERSION, policy))
+		return NL_SKIP;
+	if (!attrs[CTRL_ATTR_FAMILY_ID] || !attrs[CTRL_ATTR_VERSION])
+		return NL_SKIP;
+
+	family->id = nla_get_u16(attrs[CTRL_ATTR_FAMILY_ID]);
+	family->version = nla_get_u32(attrs[CTRL_ATTR_VERSION]);
+	return NL_OK;
+}
+
+/* Like genl_ctrl_resolve(), which does not return the version. Return 0 or libnl's error. */
+static int query_family(struct nl_sock *sk, struct family *family)
+{
+	struct nl_msg *msg = nlmsg_alloc();
+	int ret = -NLE_NOMEM;
+
+	if (msg &&
+	    genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, GENL_ID_CTRL, 0, 0,
+			CTRL_CMD_GETFAMILY, 1) &&
+	    !nla_put_string(msg, CTRL_ATTR_FAMILY_NAME, GSOCK_FAMILY_NAME))
+		ret = nl_send_auto(sk, msg);
+	nlmsg_free(msg);
+	if (ret < 0)
+		return ret;
+
+	nl_socket_modify_cb(sk, NL_CB_VALID, NL_CB_CUSTOM, on_family, family);
+	ret = nl_recvmsgs_default(sk);
+	nl_socket_modify_cb(sk, NL_CB_VALID, NL_CB_DEFAULT, NULL, NULL);
+	if (ret)
+		return ret;
+
+	ret = nl_wait_for_ack(sk);
+	if (ret)
+		return ret;
+	return family->id ? 0 : -NLE_MISSING_ATTR;
+}
+
 static int find_family(struct gsock_ctx *ctx)
 {
+	struct family family = {};
 	int ret;
 
 	if (ctx->family)
 		return 0;
 
-	ret = genl_ctrl_resolve(ctx->sk, GSOCK_FAMILY_NAME);
+	ret = query_family(ctx->sk, &family);
 	if (ret == -NLE_OBJ_NOTFOUND) {
 		snprintf(ctx->text, sizeof(ctx->text),
 			 "the gsock module is not loaded: "
 			 "run 'modprobe gsock'");
 		return -EAFNOSUPPORT;
 	}
-	if (ret < 0)
+	if (ret)
 		return gsock_nl_errno(ret);
 
-	ctx->family = ret;
+	/* In another version, the number of a command can mean something else. */
+	if (family.version != GSOCK_FAMILY_VERSION) {
+		snprintf(ctx->text, sizeof(ctx->text),
+			 "the loaded gsock module is of %s release than this "
+			 "program: install one release of both, and reboot; "
+			 "see \"Upgrading\" in admin-guide.rst",
+			 family.version < GSOCK_FAMILY_VERSION ? "an older" :
+								 "a newer");
+		return -EPROTONOSUPPORT;
+	}
+
+	ctx->family = family.id;
 	return 0;
 }
 

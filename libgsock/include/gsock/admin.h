@@ -36,7 +36,8 @@ typedef void(gsock_socket_fn)(const struct group_diag_msg *,
 /*
  * Open a netlink connection to the node of the caller's network namespace. Free
  * it with gsock_ctx_free(). This succeeds even if the module is not loaded;
- * requests then fail with -EAFNOSUPPORT.
+ * requests then fail with -EAFNOSUPPORT. They fail with -EPROTONOSUPPORT if the module
+ * is of an incompatible release.
  */
 int gsock_ctx_new(struct gsock_ctx **ctx);
 /* Close the connection. ctx may be NULL. Records obtained from it stay valid. */
