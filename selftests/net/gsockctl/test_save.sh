@@ -93,7 +93,9 @@ check 'restore: a rebooted node rejoins its cluster' restore_after_reboot
 check 'an unknown noun is rejected, with its line number' \
 	rejects_lines "3: unknown noun 'baerer'" 'node set dscp 3' '' 'baerer add 10.0.0.9'
 check 'an unknown setting is rejected' \
-	rejects_lines "1: node set: unknown keyword 'votes'" 'node set votes 3'
+	rejects_lines "1: node set: unknown keyword 'weight'" 'node set weight 3'
+check 'a setting of 0.9 is rejected, with the remedy' \
+	rejects_lines '1: node set: votes was removed in 0.10: delete it' 'node set dscp 3 votes 3'
 check 'a value out of range is rejected' \
 	rejects_lines "2: node set: dscp: '64' is out of range" 'peer add 10.0.0.9' \
 	'node set dscp 64'

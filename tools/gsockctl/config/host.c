@@ -89,6 +89,9 @@ const char *host_file_error(int err)
 		return "belongs to another network namespace: give this one "
 		       "a " STATE_DIR
 		       " of its own, or add the line \"node set volatile on\"";
+	if (err == -EISDIR)
+		return "is a directory: if a store has that name, move it as "
+		       "in \"Upgrading\" in admin-guide.rst";
 	return strerror(-err);
 }
 
