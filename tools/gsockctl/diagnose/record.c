@@ -95,6 +95,21 @@ static unsigned int count_reachable(const struct report *r,
 	return reachable;
 }
 
+/* Return true if a host that may be one of ours is rejected for its protocol version. */
+static bool hears_other_release(const struct report *r)
+{
+	const struct gsock_rec *rec;
+
+	for (rec = r->now->rejected; rec; rec = gsock_rec_next(rec)) {
+		if (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) !=
+		    GSOCK_REJECT_REASON_VERSION)
+			continue;
+		if (discovers(r) || find_addr(r->now->peers, rec, 0))
+			return true;
+	}
+	return false;
+}
+
 static void check_first_formation(struct report *r)
 {
 	unsigned int needed = node_num(r, GSOCK_A_NODE_BOOTSTRAP_HOSTS);
@@ -115,7 +130,15 @@ static void check_first_formation(struct report *r)
 	if (check_bootstrap_differs(r, needed))
 		return;
 
-	if (missing.n)
+	/* Hosts of another release may have a quorum, so do not advise starting without them. */
+	if (present < needed && hears_other_release(r))
+		add_msg(r->problems,
+			"the first start needs all %u hosts, and some run "
+			"another release: finish \"Upgrading\" in "
+			"admin-guide.rst on each. Do not start without them, "
+			"because they may still have a quorum",
+			needed);
+	else if (missing.n)
 		add_msg(r->problems,
 			"the first start needs all %u hosts, and waits for %s: "
 			"start them, or repair the network. Only if a host has "
