@@ -14,8 +14,6 @@ deadline=180
 trap '"$machines" status | sed "s/^/# /"; [ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
 unit=gsock-failover@nginx
 
-all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
-
 explain() { all 'journalctl -q -n 25 -u "gsock*" -u nginx; gsockctl status; true' 2>&1; }
 
 # As after "apt install nginx", it is enabled and runs on all hosts.
@@ -25,7 +23,6 @@ machines_with_nginx() {
 }
 check 'four machines boot' machines_with_nginx || finish
 
-serving() { on 1 gsock store status conf | grep -c 'voter.*serving' | grep -x 3; }
 cluster() {
 	on 1 'gsockctl cluster init n1 n2 n3 >init && grep "| ssh" init | sh -ex' &&
 		all systemctl enable --now gsock && eventually all gsockctl status &&

@@ -21,13 +21,16 @@
 #
 # up, reboot and start return when the machines accept commands. CLUSTER=NAME selects
 # another set of machines, with links of its own. The console of a machine is in
-# build/machines/clusters/NAME/N.console.
+# build/machines/clusters/NAME/N.console. DEBS=DIR gives update other packages than those of
+# build/deb. SUITE=trixie selects an image of Debian 13, for which update builds the packages
+# on that release.
 set -euo pipefail
 shopt -s nullglob
 caller=$PWD self=$(realpath "$0")
 cd "${self%/*}/../.."
-top=build/machines
-dir=$top/clusters/${CLUSTER:-default}
+suite=${SUITE:-bookworm}
+top=build/machines/$suite
+dir=build/machines/clusters/${CLUSTER:-default}
 root=$PWD/$top/root
 # shellcheck source=selftests/packaging/root.sh
 . selftests/packaging/root.sh
@@ -73,13 +76,37 @@ configure_system() {
 		sys-kernel-config.mount proc-sys-fs-binfmt_misc.automount systemd-binfmt.service
 }
 
+# build_packages DIR: run `make deb` on $suite. That has a root of its own, or the machines would
+# have libraries on which our packages forget to depend.
+build_packages() {
+	local root=$PWD/$top/builder sources=/root/gsock
+
+	if [ ! -e "$root.stamp" ]; then
+		fresh_root
+		add ccache gcc libc6-dev
+		touch "$root.stamp"
+	fi
+	rm -rf "$root$sources" "$1"
+	mkdir "$root$sources"
+	tools/packaging/dist.sh gsock "$(stat -c %Y CHANGELOG.md)" | tar -xz -C "$root/root"
+	in_root make -C $sources deb
+	mv "$root$sources/build/deb" "$1"
+}
+
 update() {
-	local debs=(build/deb/*.deb) new=$top/image.new
-	[ ${#debs[@]} -gt 0 ] || die "build/deb has no packages; run \`make deb\`"
-	mkdir -p $top
-	exec 8>$top/lock
+	local debs from=${DEBS:-build/deb} new=$top/image.new
+
+	mkdir -p "$top"
+	exec 8>"$top/lock"
 	flock 8
-	[ -e $top/root.stamp ] || install_system
+	if [[ $suite != bookworm && -z ${DEBS-} ]]; then
+		from=$top/deb
+		build_packages "$from"
+	fi
+	debs=("$from"/*.deb)
+	[ ${#debs[@]} -gt 0 ] || die "$from has no packages; run \`make deb\`"
+
+	[ -e "$top/root.stamp" ] || install_system
 	# Yield a first installation, even if the last one has failed.
 	in_root dpkg --purge gsock-tools gsock-dkms
 	in_root dpkg --configure -a
@@ -87,11 +114,12 @@ update() {
 	add_debs "${debs[@]}"
 	in_root apt-get clean
 	configure_system
-	rm -rf $new && mkdir $new
-	cp "$root"/boot/vmlinuz-* $new/kernel
-	cp "$root/root/.ssh/id_ed25519" $new/key
-	mkfs.ext4 -q -E lazy_itable_init=0 -d "$root" $new/disk 4G
-	rm -rf $top/image && mv $new $top/image
+
+	rm -rf "$new" && mkdir "$new"
+	cp "$root"/boot/vmlinuz-* "$new/kernel"
+	cp "$root/root/.ssh/id_ed25519" "$new/key"
+	mkfs.ext4 -q -E lazy_itable_init=0 -d "$root" "$new/disk" 4G
+	rm -rf "$top/image" && mv "$new" "$top/image"
 }
 
 # ---- machines ----
@@ -143,10 +171,10 @@ await() {
 
 # A machine keeps a link to its image, which `update` may replace.
 create() {
-	[ -d $top/image ] || die "there is no image; run \`make deb\`, and then \`$0 update\`"
+	[ -d "$top/image" ] || die "there is no image; run \`make deb\`, and then \`$0 update\`"
 	mkdir -p "$dir"
 	[ -e "$dir/port" ] || echo $((10000 + RANDOM % 1000 * 20)) >"$dir/port"
-	cp -alT $top/image "$dir/$1.image"
+	cp -alT "$top/image" "$dir/$1.image"
 	qemu-img create -q -f qcow2 -F raw -b "$1.image/disk" "$dir/$1.disk"
 }
 
@@ -186,8 +214,10 @@ reboot() {
 	local n before=()
 	for n; do
 		before[n]=$(boots "$n")
-		# The connection may end before the command does.
-		run "$n" systemctl start --no-block reboot.target </dev/null || [ $? = 255 ]
+		# As with reboot(8), no later job may cancel this one. The connection may end before the
+		# command does.
+		run "$n" systemctl start --no-block --job-mode replace-irreversibly reboot.target \
+			</dev/null || [ $? = 255 ]
 		disconnect "$n"
 	done
 	for n; do await "$n" "${before[n]}"; done

@@ -10,6 +10,8 @@ deadline=300 interval=2
 
 # on N COMMAND...: run COMMAND in a shell of machine N.
 on() { $machines run "$@" </dev/null; }
+# all COMMAND...: run it on the machines 1 to 3.
+all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
 
 # eventually COMMAND...: only the output of the last attempt is printed.
 eventually() {
@@ -19,3 +21,6 @@ eventually() {
 		sleep "$interval"
 	done
 }
+
+# The store "conf" has three voters that serve.
+serving() { on 1 gsock store status conf | tee /dev/stderr | grep -c 'voter.*serving' | grep -x 3; }

@@ -11,8 +11,6 @@ export CLUSTER=reboot
 trap '"$machines" status | sed "s/^/# /"; "$machines" down; rm -rf "$tmp"' EXIT
 written=0
 
-all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
-
 explain() { all 'journalctl -q -n 20 -u "gsock*"; gsockctl status; true' 2>&1; }
 
 fresh_machines() { $machines down && $machines up; }
@@ -28,7 +26,6 @@ check 'they form a cluster' cluster || finish
 encrypted() { on 1 gsockctl key show | tee "$tmp/keys" && ! grep -qw none "$tmp/keys"; }
 check 'it is encrypted' encrypted
 
-serving() { on 1 gsock store status conf | tee /dev/stderr | grep -c 'voter.*serving' | grep -x 3; }
 store() {
 	all systemctl enable --now gsock-store@conf &&
 		eventually on 1 gsock store init conf n1,n2,n3 && eventually serving

@@ -6,8 +6,10 @@
 : "${root:?}" "${suite:=bookworm}"
 cache=$PWD/build/debian
 mirror=${MIRROR:-http://deb.debian.org}
-# The kernel of the roots in which the packages are installed.
-flavour=6.12-cloud-amd64
+# The kernel of the roots in which the packages are installed. Linux 6.12 is the standard kernel
+# of Debian 13, and an alternative one in Debian 12.
+flavour=cloud-amd64
+[ "$suite" != bookworm ] || flavour=6.12-cloud-amd64
 
 bootstrap() {
 	local new=$cache/$suite.new tool=$cache/debootstrap
