@@ -439,6 +439,10 @@ def host_tests():
                   'dist deps-chroot', limit=7200) for suite in ('bookworm', 'trixie')),
         as_root('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
         on_machines('machines', 'reboot.sh'),
+        as_root('machines-trixie', 'export SUITE=trixie && selftests/packaging/machines.sh update && '
+                'selftests/packaging/units.sh', 'deps-machines', limit=3600, realtime=True),
+        as_root('machines-upgrade', 'selftests/packaging/upgrade.sh', 'deb deps-machines',
+                limit=5400, realtime=True),
         on_machines('resize', 'resize.sh'),
         on_machines('failover', 'failover.sh'),
         on_machines('switch', 'switch.sh', 'corosync pacemaker pacemaker-cli-utils libsodium23'),
