@@ -120,7 +120,7 @@ reload\ *) is_active "$2" && run "$2" ExecReload ;;
 reload-or-restart\ *) if is_active "$2"; then run "$2" ExecReload; else start "$2"; fi ;;
 is-active\ *) is_active "$2" ;;
 enable\ --now\ *) : >"$enabled/$3" && start "$3" ;;
-disable\ --now\ *) rm "$enabled/$3" && stop "$3" ;;
+disable\ --now\ *) rm -f "$enabled/$3" && stop "$3" ;;
 show\ *) show ;;
 boot) for unit in "$enabled"/*; do [ ! -e "$unit" ] || start "${unit##*/}"; done ;;
 halt) for unit in "$state"/*@* gsock; do stop "${unit##*/}"; done ;;
