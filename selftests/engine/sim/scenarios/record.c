@@ -710,6 +710,43 @@ static void false_force(void)
 		fail("record", "the forced record should prevail");
 }
 
+/* Likewise, but a forced pair is changing its view when it meets the others. */
+static void false_force_wedged(void)
+{
+	const u32 pair = bit(0) | bit(1), others = all() & ~pair;
+	u32 senior;
+	u64 inc;
+
+	use_disks();
+	S.two_quorums = true;
+	form_as(NULL);
+	exclude(pair);
+	expect_state(0, GPE_ST_SUSPENDED, BOUND_MS, "node 0 should be suspended");
+	expect_state(1, GPE_ST_SUSPENDED, BOUND_MS, "node 1 should be suspended");
+	expect_result(operator_force(&S.node[0], pair), 0,
+		      "the force should be permitted");
+	expect_view(pair, REUNION_MS, "the forced hosts should form a cluster");
+	await_final(0);
+
+	reboot(others);
+	expect_view(others, REUNION_MS, "the others should form a cluster");
+
+	/* The senior stays wedged while it waits for the promise of the junior. */
+	senior = at_rank(0, 0);
+	inc = info_of(senior).inc;
+	tap(at_rank(1, 0), senior, GPE_PK_PROMISE, SIM_DROP);
+	request_hosts(senior, "21---");
+	expect_state(senior, GPE_ST_WEDGED, BOUND_MS, "a ballot should begin");
+	split(pair, false);
+	run_ms(200);
+	tap_end();
+
+	run_ms(WATCH_MS);
+	if (!S.failed && info_of(senior).inc != inc)
+		fail("record", "the forced cluster should go on");
+	wipe(others);
+}
+
 /* The hosts that a force has given up return while the forced host is down. */
 static void force_outlived(void)
 {
@@ -799,6 +836,9 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  4, force_unstored },
 	{ "false-force", "a host is forced beside a quorum", 3, 3,
 	  false_force },
+	{ "false-force-wedged",
+	  "a forced pair changes its view beside a quorum", 5, 5,
+	  false_force_wedged },
 	{ "force-outlived",
 	  "the lost hosts return while the forced one is down", 3, 3,
 	  force_outlived },

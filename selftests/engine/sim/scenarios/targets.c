@@ -387,7 +387,7 @@ static const struct {
 	{ "FOREIGN_ADMITTED", "two-clusters" },
 	{ "FORCE_BESIDE_OLD_MAJORITY", "force-unstored" },
 	{ "FORCED_ADMITTED", "force-outlived" },
-	{ "LOWER_GENERATION_ENDS", "false-force" },
+	{ "LOWER_GENERATION_ENDS", "false-force-wedged" },
 	{ "FORCE_BESIDE_MAJORITY", "force-needless" },
 	{ "FORCE_OLDER_RECORD", "majority-lost" },
 	{ "UNADMITTED_PEER_AWAITED", "unlisted-peer" },
