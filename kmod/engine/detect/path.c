@@ -342,9 +342,10 @@ static void gpe_path_displace(struct gpe_node *node, struct gpe_path *p,
 
 	/*
 	 * An attacker can relay any node's response. So another node proves the
-	 * end of this one only by owning the address.
+	 * end of this one only by owning the address, and only if this one was
+	 * at that address and not at the path's previous one.
 	 */
-	if (restarted || owns_address)
+	if (restarted || (owns_address && !p->mig.unproven))
 		gpe_path_evict(node, p);
 
 	/* A slow machine does not become fast by rejoining. */

@@ -126,6 +126,45 @@ static void gpe_response_rx__relayed_response_displaces_nobody(void **state)
 	u_free(net);
 }
 
+/* Node 2 responds on the path to node 1, and confirms the address. */
+static void gpe_path_displace__owner_ends_the_incarnation(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_node *node = engine(net, 0);
+	struct gpe_path *p = &node->path[1];
+	u32 rank = p->view_rank;
+
+	(void)state;
+	u_wait(net, p->proof.nonce, 1000);
+	respond(net, 2, 1, node->ctx.inc, p->proof.nonce, p->mh.addr_hash);
+	assert_int_equal(p->id, 3);
+	assert_true(gpe_set_has(gpe_detect_gone(node), rank));
+	u_free(net);
+}
+
+/* The same, but the path has just got that address, at which node 1 never was. */
+static void gpe_path_displace__new_address_ends_nobody(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_node *node = engine(net, 0);
+	struct gpe_path *p = &node->path[1];
+	u32 rank = p->view_rank;
+	struct gpe_event ev = {
+		.type = GPE_EV_PEER_ADD,
+		.peer = { .path = 1, .mtu = 1472, .addr_hash = 77 }
+	};
+
+	(void)state;
+	ev.peer.addr.ip[0] = 77;
+	ev.peer.home = ev.peer.addr;
+	u_event(net, 0, &ev);
+	u_wait(net, p->proof.nonce, 1);
+	respond(net, 2, 1, node->ctx.inc, p->proof.nonce, 77);
+	assert_int_equal(p->id, 3);
+	assert_false(gpe_set_has(gpe_detect_gone(node), rank));
+	u_free(net);
+}
+
 /*
  * Let node 0 receive part @nr of the promise of node @from on @path. The promise has
  * two parts, and reports a vote in the ballot with the number @from.
@@ -354,6 +393,8 @@ int main(void)
 			gpe_response_rx__no_response_changes_the_count),
 		cmocka_unit_test(
 			gpe_response_rx__relayed_response_displaces_nobody),
+		cmocka_unit_test(gpe_path_displace__owner_ends_the_incarnation),
+		cmocka_unit_test(gpe_path_displace__new_address_ends_nobody),
 		cmocka_unit_test(gpe_response_rx__relayed_promises_stay_apart),
 		cmocka_unit_test(
 			gpe_detect_check_sender__reflection_keeps_the_vote),

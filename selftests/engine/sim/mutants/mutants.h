@@ -475,6 +475,8 @@
 	  "behind NAT, the first address of a node stays its own")             \
 	X(REDIRECTED_EVICTS, "Address hashes", "residue",                      \
 	  "a relayed node ends the incarnation that it displaces")             \
+	X(NEW_ADDRESS_EVICTS, "Configured addresses", "disruption",            \
+	  "the node at a new address ends the one at the old address")         \
 	X(NAT_REFUSED, "Address hashes", "V11",                                \
 	  "a response that names another address is ignored")                  \
 	X(HELLO_ANY_SOURCE, "Address hashes", "limits",                        \

@@ -44,6 +44,7 @@ static const struct {
 	{ "DETOUR_HIDES_MOVE", "move-during-detour" },
 	{ "MOVE_WITHOUT_KEY", "move-without-key" },
 	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
+	{ "NEW_ADDRESS_EVICTS", "swap-while-deleted" },
 	{ "NO_DIRECT_CHALLENGE", "stranger-replaced" },
 	{ "MOVE_TO_ANY_ADDRESS", "stranger-staging" },
 	{ "MOVE_HIDES_HOME", "move-hides-home" },
