@@ -271,6 +271,15 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
+void gpe_cut_rx_repair(const struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_fetch *fetch = &rgn->fetch;
+
+	/* A round that is due or under way goes on. */
+	if (ctx->now < fetch->next_at)
+		fetch->next_at = max(fetch->next_at, ctx->now + GPE_CTL_RTX_NS);
+}
+
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	GPE_ASSERT(ctx->state != GPE_ST_NORMAL);

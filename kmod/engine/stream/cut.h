@@ -36,5 +36,10 @@ void gpe_cut_clear(struct gpe_ctx *ctx);
  * step resumes the round.
  */
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/*
+ * A repair for @rgn has arrived. Postpone the next round, because the items that are
+ * still missing may be queued behind this one (compare RFC 6298, 5.3).
+ */
+void gpe_cut_rx_repair(const struct gpe_ctx *ctx, struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_CUT_H */

@@ -1079,6 +1079,8 @@
 	  "a newcomer keeps fetching the snapshot of an ended epoch")          \
 	X(FETCH_RESTARTS, "Flush before vote", "livelock",                     \
 	  "each step requests the missing items from the first again")         \
+	X(FETCH_IGNORES_REPAIRS, "Flush before vote", "class",                 \
+	  "missing items are requested again while their repairs arrive")      \
 	X(PROMISE_FORGOTTEN, "Kept promises", "V10",                           \
 	  "a suspended node forgets its promise")
 

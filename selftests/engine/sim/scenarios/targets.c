@@ -432,6 +432,7 @@ static const struct {
 	{ "FORMATION_NOT_REFUSED", "two-formations" },
 	{ "OLD_SNAPSHOT_AWAITED", "latency-join-again" },
 	{ "FETCH_RESTARTS", "large-repair" },
+	{ "FETCH_IGNORES_REPAIRS", "bulk-crash" },
 	{ "LATE_HEARTBEAT_COUNTS", "late-heartbeats" },
 	{ "LEASE_WITHOUT_QUORUM", "lease-cut-off" },
 	{ "LEASE_IGNORES_RTT", "lease-far" },
