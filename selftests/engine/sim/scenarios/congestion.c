@@ -9,6 +9,7 @@
 #include "group/local.h"
 #include "group/stage.h"
 #include "group/table.h"
+#include "stream/region.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -160,6 +161,20 @@ static u64 bytes_held_back(void)
 	return bytes;
 }
 
+/* Return true if the slow node is a parent in a stream that has carried bulk data. */
+static bool slow_node_forwards(void)
+{
+	const struct gpe_ctx *ctx = &S.node[slow_node()].host.engine->ctx;
+	const struct gpe_region *rgn;
+	u32 i;
+
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		for (i = 0; i < rgn->n; i++)
+			if (rgn->bulk && rgn->stream[i]->forward && rgn->stream[i]->cum)
+				return true;
+	return false;
+}
+
 /* A queue of seconds drops nothing, but would delay the heartbeats. */
 static void deep_queue(void)
 {
@@ -177,7 +192,10 @@ static void deep_queue(void)
 	/* Order records can wait for seconds behind the sequencer's own messages. */
 	if (!S.failed)
 		load.bytes_per_s += bytes_held_back() * 1000 / load.ms;
-	expect_utilisation(&load, 70);
+	at_least(load.busy, 95, "percent of the link in use");
+
+	/* The port of a parent also carries its child's ACK for each message. */
+	expect_utilisation(&load, slow_node_forwards() ? 60 : 70);
 }
 
 /* The senders must not come to take their own queue for the length of the path. */
