@@ -167,8 +167,14 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 		/* Only a formation may be led from outside the epoch. */
 		if (!closing)
 			return true;
-		return p->view_rank < node->ctx.ep.n &&
-		       gpe_set_has(gpe_ranks_timely(node), p->view_rank);
+		if (p->view_rank >= node->ctx.ep.n)
+			return false;
+
+		/* To a node that loses many replies, a healthy leader can seem delayed. */
+		if (gpe_delay_admits_loss(node, p))
+			return gpe_set_has(gpe_ranks_reachable(node),
+					   p->view_rank);
+		return gpe_set_has(gpe_ranks_timely(node), p->view_rank);
 	}
 	return false;
 }

@@ -64,10 +64,14 @@ u64 gpe_delay_timely_max(const struct gpe_node *node)
 	return node->detect->tolerance_ns - node->detect->tolerance_ns / 8;
 }
 
+static u32 gpe_loss_tolerance_for(u32 quorum_loss)
+{
+	return GPE_TOLERANCE_LOSS + GPE_TOLERANCE_LOSS_FACTOR * quorum_loss;
+}
+
 static u32 gpe_loss_tolerance(const struct gpe_node *node)
 {
-	return GPE_TOLERANCE_LOSS +
-	       GPE_TOLERANCE_LOSS_FACTOR * node->detect->quorum_loss;
+	return gpe_loss_tolerance_for(node->detect->quorum_loss);
 }
 
 /* Return true if the round trip @rtt and the rate @loss are well within the tolerance. */
@@ -439,6 +443,13 @@ void gpe_delay_check(struct gpe_node *node)
 	 */
 	if (!node->ctx.ep.n || !gpe_quorum_with(&node->ctx.ep, replying))
 		gpe_delay_excuse_all(node);
+}
+
+bool gpe_delay_admits_loss(const struct gpe_node *node,
+			   const struct gpe_path *p)
+{
+	return gpe_loss_advertised(node) >
+	       gpe_loss_tolerance_for(p->hb.quorum_loss) / 2;
 }
 
 struct gpe_set gpe_delay_admitted(const struct gpe_node *node)

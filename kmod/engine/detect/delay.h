@@ -68,6 +68,9 @@ u64 gpe_delay_current(const struct gpe_node *node, const struct gpe_path *p);
 u64 gpe_delay_timely_max(const struct gpe_node *node);
 /* Update the tolerance, gpe_detect.delayed, and the flags of all paths. */
 void gpe_delay_check(struct gpe_node *node);
+/* Return true if this node's heartbeats confirm to the node at @p that its link is lossy. */
+bool gpe_delay_admits_loss(const struct gpe_node *node,
+			   const struct gpe_path *p);
 /* Return the ranks whose own heartbeats say that they pause, or are far from a quorum. */
 struct gpe_set gpe_delay_admitted(const struct gpe_node *node);
 /* Return the ranks that are slow themselves, and not only on the link to this node. */

@@ -707,6 +707,8 @@
 	  "the tolerance does not follow the quorum")                          \
 	X(DELAYED_LEADS, "Delayed nodes", "progress",                          \
 	  "the ballot of a delayed node is awaited")                           \
+	X(LOSSY_NODE_PREEMPTS, "Delayed nodes", "progress",                    \
+	  "a lossy node preempts the ballot that excludes it")                 \
 	X(SLOW_HOLDER_AWAITED, "Slow cut holder", "progress",                  \
 	  "a flush waits for items behind a slow link")                        \
 	X(FETCHING_NODE_BLAMED, "Slow cut holder", "progress",                 \

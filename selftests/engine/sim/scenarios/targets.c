@@ -198,6 +198,7 @@ static const struct {
 	{ "NO_TOLERANCE", "slow-excluded" },
 	{ "TOLERANCE_FIXED", "slow-needed" },
 	{ "DELAYED_LEADS", "slow-proposer" },
+	{ "LOSSY_NODE_PREEMPTS", "slow-downlink" },
 	{ "DELAYED_STILL_GRANTED", "slow-excluded" },
 	{ "SLOW_NOT_EXCLUDED", "slow-excluded" },
 	{ "SLOW_LINK_EXCLUDES", "slow-link" },
