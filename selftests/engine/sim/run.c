@@ -6,6 +6,7 @@
  */
 #include "sim.h"
 #include "history.h"
+#include "cluster/reconfig.h"
 #include "scenarios/scenario.h"
 
 /*
@@ -752,8 +753,6 @@ static void drain(void)
 
 static void await_convergence(void)
 {
-	const struct sim_sock *unheard;
-
 	/* A host that is still booting may need a repair too. */
 	if (S.booted_at > S.now)
 		sim_run(S.booted_at);
@@ -766,12 +765,59 @@ static void await_convergence(void)
 	}
 	if (!S.failed && !converged())
 		report_unconverged();
-	unheard = dgram_probe();
+}
+
+/* Check that datagram groups and locks work, and let the packets in flight arrive. */
+static void complete_work(void)
+{
+	const struct sim_sock *unheard = dgram_probe();
+
 	if (unheard && converged())
 		dgram_violation(unheard, "does not reach all members");
 	if (S.holders)
 		locks_check_progress();
 	drain();
+}
+
+/*
+ * Return true if the record warns of unlisted holders, and no node is about to clear that
+ * flag. The view change that clears it may come a minute after the cluster has formed.
+ */
+static bool awaits_unlisted_holders(void)
+{
+	const struct sim_node *n;
+
+	for_each_present(n) {
+		const struct gpe_record *rec = record_info(n).rec;
+
+		if (!n->host.engine)
+			continue;
+		if (!rec || !rec->unlisted_holders ||
+		    gpe_reconfig_due(n->host.engine))
+			return false;
+	}
+	return true;
+}
+
+/* Let the cluster converge, and then complete its work. */
+static void settle(void)
+{
+	bool awaited;
+
+	await_convergence();
+	awaited = awaits_unlisted_holders();
+	complete_work();
+
+	/*
+	 * The wait for unlisted holders has ended meanwhile, which takes a view change. The
+	 * run must not end during it: on a slow network it suspends members for a while.
+	 */
+	if (!S.failed && awaited && !awaits_unlisted_holders() &&
+	    !converged()) {
+		S.healed = S.now;
+		await_convergence();
+		complete_work();
+	}
 }
 
 void sim_run_case(const struct sim_case *c)
@@ -784,7 +830,7 @@ void sim_run_case(const struct sim_case *c)
 	else
 		run_random_faults(c);
 	sim_heal();
-	await_convergence();
+	settle();
 	/*
 	 * A pause that sim_heal() ended early has left packets in flight that
 	 * are seconds old. They count as a fault, so the bound of V11 starts at
@@ -792,7 +838,7 @@ void sim_run_case(const struct sim_case *c)
 	 */
 	if (!S.failed && S.late_at && S.late_at <= S.now && !converged()) {
 		S.healed = S.late_at;
-		await_convergence();
+		settle();
 	}
 	bulk_check_ended();
 	detour_check_ended();
