@@ -11,7 +11,9 @@
 #define CLIENT_NODE 3
 #define READ_US 4000
 #define READS_OUTSTANDING 32
-#define MEASURE_MS 600
+#define BRIEF_MS 600
+/* The simulator's rare long delays make a shorter measurement of the rate of writes too noisy. */
+#define MEASURE_MS 3000
 
 static struct sim_proc *spawn_reader(void (*main)(struct sim_proc *p),
 				     void *arg)
@@ -100,10 +102,10 @@ static void start_store(void)
 	sim_run(200);
 }
 
-/* Write for MEASURE_MS, one call at a time, and return how many calls that makes. */
-static int count_writes(void)
+/* Write for @ms, one call at a time, and return how many calls that makes. */
+static int count_writes(uint64_t ms)
 {
-	uint64_t end = sim_ms() + MEASURE_MS;
+	uint64_t end = sim_ms() + ms;
 	int count;
 
 	for (count = 0; sim_ms() < end; count++) {
@@ -120,12 +122,12 @@ static int count_writes(void)
 static void check_writer_beside(unsigned int flags, size_t len)
 {
 	uint64_t term = host_rsm(0)->disk->term;
-	int alone = count_writes(), beside, before;
+	int alone = count_writes(MEASURE_MS), beside, before;
 	struct flood *flood = start_flood(flags, len);
 
-	count_writes();
+	count_writes(BRIEF_MS);
 	before = flood->results;
-	beside = count_writes();
+	beside = count_writes(MEASURE_MS);
 	sim_trace("%d writes alone, %d beside %d reads", alone, beside,
 		  flood->results - before);
 
@@ -174,7 +176,7 @@ SIM_SCENARIO(readers, use_an_idle_store)
 
 	/* The sequencer executes each read twice. */
 	SIM_CHECK(flood->results > 2000 * 1000 / (3 * READ_US));
-	count_writes();
+	count_writes(BRIEF_MS);
 	SIM_CHECK(host_rsm(1)->disk->term == term);
 }
 
