@@ -2,6 +2,7 @@
 /* The backup: rules S6 to S13 of toolkit.rst. */
 #include <errno.h>
 #include "backup/backup.h"
+#include "client/protocol.h"
 #include "shard.h"
 
 /**
@@ -403,6 +404,44 @@ SIM_SCENARIO(backup, overtaken_by_compaction)
 	SIM_AWAIT(bank.commits > commits + 10, 100000);
 	bank_close();
 	bank_run(fill_history);
+	sim_resume(p);
+	converge();
+	SIM_CHECK(site.streams == streams);
+}
+
+static int marks_sent;
+
+/* The only writes of a sender are its marks. */
+static void count_marks(struct sim_proc *p, const struct kit_dest *dest,
+			const void *data, size_t len)
+{
+	const uint8_t *bytes = data;
+
+	if (p->arg == &site && dest->query.id && bytes[0] == STORE_WRITE)
+		marks_sent++;
+}
+
+/* The sender misses the replies to a mark, and retries it when the log has moved on (R7). */
+SIM_SCENARIO(backup, mark_expires)
+{
+	struct sim_proc *p;
+	int streams;
+
+	bank_open(1 + sim->seed % 2, 30);
+	site = (struct site){ 100 };
+	start_receiver();
+	p = start_sender(&site);
+	bank_work(4);
+	SIM_AWAIT(site.epoch, 10000);
+	streams = site.streams;
+
+	marks_sent = 0;
+	sim->on_send = count_marks;
+	SIM_AWAIT(marks_sent, 10000);
+	sim_pause(p);
+	bank_close();
+	bank_run(fill_history);
+
 	sim_resume(p);
 	converge();
 	SIM_CHECK(site.streams == streams);

@@ -353,6 +353,13 @@ static int handle_reply(struct sender *s, const struct gsock_result *res)
 		return 0;
 	}
 
+	/*
+	 * The outcome of a mark is unknown, so repeat the mark. If it takes effect twice, the
+	 * stream merely skips the number of an epoch, as it does beside another sender.
+	 */
+	if (err == -ETIMEDOUT && s->phase == MARK)
+		return 0;
+
 	/* The history is gone: copy again. */
 	if (err == -ERANGE) {
 		restart_copy(s);
