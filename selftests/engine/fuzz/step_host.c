@@ -499,8 +499,14 @@ u32 fuzz_run(struct fuzz_host *h, u32 path, struct gpe_shim_buf *const *bufs,
 		if (!i)
 			first = pkt;
 		CHECK(pkt.type == GPE_PK_DATA && !pkt.data.repair &&
-		      pkt.number == first.number + i &&
-		      pkt.data.base == first.data.base + i && pkt.data.n == 1);
+		      pkt.number == first.number + i);
+
+		/* Only the first datagram may be packed, and so have several items. */
+		if (i) {
+			u64 last = first.data.base + first.data.n - 1;
+
+			CHECK(pkt.data.n == 1 && pkt.data.base == last + i);
+		}
 	}
 	if (!ev.packet.more)
 		fuzz_event(h, &(struct gpe_event){ .type = GPE_EV_TICK });
