@@ -18,6 +18,8 @@
 #define ORPHANS_MAX 64
 /* Long enough for an exclusion or a rejoin, and the wait for the default times. */
 #define CHANGE_MS (5 * SIM_DETECT_MS)
+/* Longer than a new cluster waits for earlier holders, so that a request is granted at once. */
+#define FORMATION_MS 2000
 
 static const char *const names[LOCKS] = { "a", "b", "/a long/path" };
 
@@ -268,7 +270,7 @@ static void begin(int nodes)
 {
 	w = sim_alloc(sizeof(*w));
 	sim_cluster(nodes);
-	sim_run(1500);
+	sim_run(FORMATION_MS);
 }
 
 /* Start a user that wants lock "a" with @count, unless that is 0. */
@@ -390,7 +392,9 @@ SIM_SCENARIO(lock, unrecorded)
 	first = spawn(0, holder, 1);
 	if (sim->seed & 1)
 		first->stop_ms = STOP_MS;
-	SIM_AWAIT(first->grants, 1000);
+
+	/* A grant that waited for anything but the join's record would not test the rule. */
+	SIM_AWAIT(first->grants, 50);
 	sim_cut(sim_node(0));
 	next = spawn(1, holder, 1);
 	SIM_AWAIT(next->grants, CHANGE_MS + STOP_MS);
