@@ -525,6 +525,9 @@ SIM_SCENARIO(space, sender_outlasts_a_slow_transfer)
 
 	depot_start(DISK, 1);
 
+	/* The replacement of a slow sequencer would end the transfer before the disk is full. */
+	sim_steady();
+
 	/* The state must not fit into the window of the feed. */
 	depot_set_quota(700 * KB);
 	for (i = 0; i < 7; i++)
