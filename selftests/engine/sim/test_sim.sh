@@ -146,20 +146,31 @@ check 'shrinking keeps the failure, and not only the property' keeps_failure
 
 # ---- long.sh ----
 
+# outcome SEED: print the totals of that seed with a mutant that most seeds catch.
+outcome() {
+	"$mutants" --mutant DUP_DELIVER --no-shrink --seeds 1 --first "$1" 2>/dev/null | tail -n 1
+}
+
+# Find a seed that passes although the next one fails. Each change of the engine can move it.
+for first in {1..100}; do
+	[[ $(outcome "$first") = 'sim: 1 seeds passed'* &&
+	   $(outcome $((first + 1))) = 'sim: 0 seeds passed, 0 ended early'* ]] && break
+done
+
 # long SEEDS ARGUMENT...: run SEEDS seeds with long.sh, passing the arguments to sim.
 long() {
 	local seeds=$1
 	shift
 	printf '#!/bin/sh\nexec "%s" "$@" %s\n' "$mutants" "$*" >"$tmp/sim"
 	chmod +x "$tmp/sim"
-	SEEDS=$seeds FIRST=2 PIECE=1 JOBS=2 selftests/engine/sim/long.sh "$tmp/sim" \
+	SEEDS=$seeds FIRST=$first PIECE=1 JOBS=2 selftests/engine/sim/long.sh "$tmp/sim" \
 		"$tmp/state" >"$tmp/out"
 }
 
 long_stops() {
 	long 4 --no-shrink --mutant DUP_DELIVER
-	[ $? = 1 ] && grep -q '^seed 3: V3 violated' "$tmp/out" &&
-		tail -n 1 "$tmp/out" | grep -q '^long.sh: 1 of 4 seeds passed, starting at 2'
+	[ $? = 1 ] && grep -q "^seed $((first + 1)): .* violated" "$tmp/out" &&
+		tail -n 1 "$tmp/out" | grep -q "^long.sh: 1 of 4 seeds passed, starting at $first;"
 }
 check 'long.sh stops at the first failing seed' long_stops
 long_resumes() {
