@@ -41,7 +41,7 @@ static int check_settings(struct cmd *cmd, const struct setting *attr)
 	if (standalone->value && expect->value)
 		return usage_error(blame_later(cmd, standalone, expect),
 				   "a standalone node has no bootstrap-expect: "
-				   "delete either setting");
+				   "to stay standalone, delete that setting");
 	return 0;
 }
 

@@ -136,8 +136,8 @@ static int refuse_removed_keywords(const struct cmd *cmd)
 	} removed[] = {
 		{ "votes", "delete it, and use gsockctl cluster set" },
 		{ "expected-votes",
-		  "delete it; with discovery or without other peers, set "
-		  "bootstrap-expect to the number of all hosts" },
+		  "delete it; with discovery, or with a bearer but no other "
+		  "peer, set bootstrap-expect to the number of all hosts" },
 		{ "max-tolerance", "delete it" },
 		{ "max-stop-time", "delete it" },
 	};
