@@ -148,8 +148,9 @@ static void check_first_formation(struct report *r)
 	else if (present < needed)
 		add_msg(r->problems,
 			"the first start needs all %u hosts, and has found %u: "
-			"start the others, or correct "
-			"bootstrap-expect " IN_ALL_FILES,
+			"start the others, or repair the network. Only if they "
+			"have never run in this cluster, you can begin without "
+			"them: lower bootstrap-expect " IN_ALL_FILES,
 			needed, present);
 	else
 		r->joining = true;
