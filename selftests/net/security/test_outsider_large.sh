@@ -83,9 +83,10 @@ burst() {
 undisturbed() { [ "$(sum view_changes)" = "$views" ] && has_all; }
 finished() { wait_for 20 has outsider.log "$1" && outsider_stop; }
 
-# Node 2 reaches node 5 through a relay, and node 18 gets no multicast, so it needs its parent.
+# Node 2 reaches node 1 through a relay, and node 18 gets no multicast, so it needs its parent.
+# Node 1 is the sequencer, and so a child in the tree of every sender: its ACKs take the detour.
 detour() {
-	ip -n n2 route add blackhole "$(addr 5)" && ip -n n5 route add blackhole "$(addr 2)" &&
+	ip -n n2 route add blackhole "$(addr 1)" && ip -n n1 route add blackhole "$(addr 2)" &&
 		tc filter add dev v18 egress protocol ip flower dst_ip 239.255.27.106 action drop &&
 		wait_for 20 eval 'in_node 2 gsockctl peer show | grep "through node"'
 }
@@ -177,8 +178,8 @@ check 'one link has a detour, and one node gets no multicast' detour
 noted 'copies to other nodes and from other addresses change no view and no message' scattered
 noted 'a forged hop or multicast flag is refused' forged_ways
 noted 'no node forwards a datagram twice' forwarded_once
-ip -n n2 route del blackhole "$(addr 5)"
-ip -n n5 route del blackhole "$(addr 2)"
+ip -n n2 route del blackhole "$(addr 1)"
+ip -n n1 route del blackhole "$(addr 2)"
 noted 'withheld heartbeats do not keep a dead node in the view' dripped 7 $((size - 1))
 noted 'nor a dead coordinator' dripped 1 $((size - 2))
 rm -r "$dir"
