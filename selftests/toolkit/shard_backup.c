@@ -537,7 +537,12 @@ SIM_SCENARIO(backup, hostile_mark)
 	start_sender(&site);
 	bank_work(2);
 	SIM_AWAIT(site.epoch, 10000);
-	bank_run(exhaust_epochs);
+
+	/* Each mark leaves the other shard further behind than one decision can bring it. */
+	for (int i = 0; i < 10; i++) {
+		bank_run(exhaust_epochs);
+		sim_run(300);
+	}
 	converge();
 	SIM_CHECK(site.epoch < UINT32_MAX);
 }

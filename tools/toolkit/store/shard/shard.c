@@ -466,10 +466,17 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 		d.epoch = sqlite3_column_int64(stmt, COL_EPOCH);
 		keep = true;
 	} else if (d.commit) {
+		/* A part that is written before its epoch would reach the backup alone (S7). */
+		shard_advance(kv, d.epoch);
+		if (kv->shard.epoch < d.epoch) {
+			kv_reset(stmt);
+			reply_again(kv, reply);
+			return true;
+		}
+
 		/* Commit. The coordinator keeps the decision for the other shards. */
 		keep = shard_lowest(sqlite3_column_int64(stmt, COL_SHARDS)) ==
 		       self;
-		shard_advance(kv, d.epoch);
 		if (d.commit & self)
 			write_part(kv, kv_blob(kv, stmt, COL_OPS), &d);
 	}
