@@ -518,15 +518,20 @@ SIM_SCENARIO(backup, long_copy)
 	bank_run(compare_others);
 }
 
-static void exhaust_epochs(struct sim_proc *p)
+static void mark(int shard, uint64_t epoch, bool new_epoch)
 {
 	struct wbuf b = {};
 
 	put_num(&b, SHARD_MARK, 1);
-	put_num(&b, INT64_MAX, 8);
-	put_num(&b, false, 1);
-	SIM_CHECK(!bank_request(sim->seed % 2, b.data, b.len, 0));
+	put_num(&b, epoch, 8);
+	put_num(&b, new_epoch, 1);
+	SIM_CHECK(!bank_request(shard, b.data, b.len, 0));
 	free(b.data);
+}
+
+static void exhaust_epochs(struct sim_proc *p)
+{
+	mark(sim->seed % 2, INT64_MAX, false);
 }
 
 SIM_SCENARIO(backup, hostile_mark)
@@ -545,6 +550,40 @@ SIM_SCENARIO(backup, hostile_mark)
 	}
 	converge();
 	SIM_CHECK(site.epoch < UINT32_MAX);
+}
+
+/* Put the second shard exactly one step ahead of the first, and then write to it. */
+static void overtake_first_shard(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	mark(1, 0, true);
+	mark(1, INT64_MAX, false);
+	SIM_CHECK(!TXN(kv, PUT("b/late", "1")).error);
+	gsock_kv_free(kv);
+}
+
+/* The next mark brings the first shard to an epoch that the second began before that write. */
+SIM_SCENARIO(backup, first_shard_is_behind)
+{
+	struct sim_proc *p;
+
+	bank_open(2, 0);
+	site = (struct site){ 1000 };
+	start_receiver();
+	p = start_sender(&site);
+	SIM_AWAIT(site.epoch, 10000);
+
+	/* Hold the sender up between the two marks of a round. */
+	marks_sent = 0;
+	sim->on_send = count_marks;
+	SIM_AWAIT(marks_sent, 10000);
+	sim_pause(p);
+	bank_run(overtake_first_shard);
+
+	sim_resume(p);
+	catch_up();
+	bank_run(compare_others);
 }
 
 /* ---- streams that must be refused ---- */

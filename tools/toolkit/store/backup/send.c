@@ -261,6 +261,13 @@ static int marked(struct sender *s, struct rbuf reply)
 	if (!rbuf_done(&reply))
 		return kv_malformed(s->loop);
 
+	/*
+	 * The first shard is still behind another (S7). Its epoch may have begun there before
+	 * this round, so the backup would be older than it says. Repeat the mark.
+	 */
+	if (s->new_epoch && epoch < s->info.epoch)
+		return 0;
+
 	/* The first shard sets the epoch and the map, and the others must agree. */
 	if (s->new_epoch) {
 		if (map.count != s->map.count)
