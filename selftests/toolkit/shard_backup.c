@@ -552,6 +552,29 @@ SIM_SCENARIO(backup, hostile_mark)
 	SIM_CHECK(site.epoch < UINT32_MAX);
 }
 
+static void write_after_many_marks(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	uint64_t began;
+
+	for (int i = 0; i < 100; i++)
+		exhaust_epochs(p);
+
+	/* The second transaction waits for any lock that the first has left. */
+	began = sim_ms();
+	for (int i = 0; i < 2; i++)
+		SIM_CHECK(!TXN(kv, PUT("a/far", "1"), PUT("b/far", "1")).error);
+	SIM_CHECK(sim_ms() - began < 3000);
+	gsock_kv_free(kv);
+}
+
+/* The coordinator or the other shard is a hundred steps behind the transaction's epoch. */
+SIM_SCENARIO(backup, shard_catches_up)
+{
+	bank_open(2, 0);
+	bank_run(write_after_many_marks);
+}
+
 /* Put the second shard exactly one step ahead of the first, and then write to it. */
 static void overtake_first_shard(struct sim_proc *p)
 {

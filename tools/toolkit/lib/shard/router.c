@@ -491,10 +491,7 @@ static int plan(struct call *call)
 	return 0;
 }
 
-/*
- * Handle SHARD_AGAIN. If the map is no news, the cause is a lock, a full table, or a
- * coordinator that has not reached the backup epoch of the transaction.
- */
+/* Handle SHARD_AGAIN. If the map is no news, the cause is a lock or a full table. */
 static int refused(struct call *call, const struct gsock_result *res)
 {
 	struct router *r = call->router;
@@ -559,7 +556,12 @@ static void replied(void *arg, const struct gsock_result *res)
 	if (res->error)
 		kit_fail(loop, 0, "%s", describe(call, gsock_loop_error(loop)));
 
-	if (shard_again(res) && call->phase != FINISH) {
+	/* Each decision brings a shard nearer to the transaction's backup epoch (S7). */
+	if (shard_again(res) && call->phase >= DECIDE) {
+		proceed(&call->timer);
+		return;
+	}
+	if (shard_again(res)) {
 		complete_on_error(call, refused(call, res));
 		return;
 	}
