@@ -2,6 +2,7 @@
 /* Shards, and transactions over several: rules S1 to S5 of toolkit.rst. */
 #include <errno.h>
 #include <sqlite3.h>
+#include "client/protocol.h"
 #include "kv_model.h"
 #include "shard.h"
 
@@ -301,10 +302,21 @@ SIM_SCENARIO(shard, snapshot_of_many_pages)
 
 /* ---- a transaction that is interrupted ---- */
 
+/* The flags of a request follow its type and its version. */
+static bool is_retry(struct rbuf request)
+{
+	get_num(&request, 1);
+	get_num(&request, 4);
+	return get_num(&request, 1) & STORE_RETRY;
+}
+
+/* Count the calls of the mover. A slow replica can cause a retry, which is no new step. */
 static void count_send(struct sim_proc *p, const struct kit_dest *dest,
 		       const void *data, size_t len)
 {
-	if (p == mover && dest->query.id && ++sends == stop_before)
+	if (p != mover || !dest->query.id || is_retry(rbuf_of(data, len)))
+		return;
+	if (++sends == stop_before)
 		sim_pause(p);
 }
 
