@@ -386,11 +386,10 @@ static void fill_history(struct sim_proc *p)
 	gsock_kv_free(kv);
 }
 
-/* A sender that has fallen behind the history copies again, in the same stream. */
-SIM_SCENARIO(backup, overtaken_by_compaction)
+/* Back up a bank that is in use. Return the sender, once the first epoch has arrived. */
+static struct sim_proc *start_busy_backup(void)
 {
 	struct sim_proc *p;
-	int streams, commits;
 
 	bank_open(1 + sim->seed % 2, 30);
 	site = (struct site){ 100 };
@@ -398,6 +397,16 @@ SIM_SCENARIO(backup, overtaken_by_compaction)
 	p = start_sender(&site);
 	bank_work(4);
 	SIM_AWAIT(site.epoch, 10000);
+	return p;
+}
+
+/* A sender that has fallen behind the history copies again, in the same stream. */
+SIM_SCENARIO(backup, overtaken_by_compaction)
+{
+	struct sim_proc *p;
+	int streams, commits;
+
+	p = start_busy_backup();
 	streams = site.streams;
 	sim_pause(p);
 	commits = bank.commits;
@@ -421,24 +430,25 @@ static void count_marks(struct sim_proc *p, const struct kit_dest *dest,
 		marks_sent++;
 }
 
+/* Pause the sender @p as soon as it has sent its next mark. */
+static void pause_after_mark(struct sim_proc *p)
+{
+	marks_sent = 0;
+	sim->on_send = count_marks;
+	SIM_AWAIT(marks_sent, 10000);
+	sim_pause(p);
+}
+
 /* The sender misses the replies to a mark, and retries it when the log has moved on (R7). */
 SIM_SCENARIO(backup, mark_expires)
 {
 	struct sim_proc *p;
 	int streams;
 
-	bank_open(1 + sim->seed % 2, 30);
-	site = (struct site){ 100 };
-	start_receiver();
-	p = start_sender(&site);
-	bank_work(4);
-	SIM_AWAIT(site.epoch, 10000);
+	p = start_busy_backup();
 	streams = site.streams;
 
-	marks_sent = 0;
-	sim->on_send = count_marks;
-	SIM_AWAIT(marks_sent, 10000);
-	sim_pause(p);
+	pause_after_mark(p);
 	bank_close();
 	bank_run(fill_history);
 
@@ -543,7 +553,7 @@ SIM_SCENARIO(backup, hostile_mark)
 	bank_work(2);
 	SIM_AWAIT(site.epoch, 10000);
 
-	/* Each mark leaves the other shard further behind than one decision can bring it. */
+	/* A mark can leave the other shard further behind than one decision brings it. */
 	for (int i = 0; i < 10; i++) {
 		bank_run(exhaust_epochs);
 		sim_run(300);
@@ -598,10 +608,7 @@ SIM_SCENARIO(backup, first_shard_is_behind)
 	SIM_AWAIT(site.epoch, 10000);
 
 	/* Hold the sender up between the two marks of a round. */
-	marks_sent = 0;
-	sim->on_send = count_marks;
-	SIM_AWAIT(marks_sent, 10000);
-	sim_pause(p);
+	pause_after_mark(p);
 	bank_run(overtake_first_shard);
 
 	sim_resume(p);

@@ -262,8 +262,8 @@ static int marked(struct sender *s, struct rbuf reply)
 		return kv_malformed(s->loop);
 
 	/*
-	 * The first shard is still behind another (S7). Its epoch may have begun there before
-	 * this round, so the backup would be older than it says. Repeat the mark.
+	 * The first shard is still behind another (S7), which may have begun this epoch before
+	 * this round. The backup would then be older than it says, so repeat the mark.
 	 */
 	if (s->new_epoch && epoch < s->info.epoch)
 		return 0;
