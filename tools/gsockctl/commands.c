@@ -676,7 +676,6 @@ static const struct opt cat_opts[] = {
 	  .what = "also enter a group that belongs to this user" },
 	{ .name = "order", .letter = 'o', .value = "ORDER",
 	  .what = "delivery order; the default is the group's\n"
-		  "  none    as they arrive\n"
 		  "  fifo    as each sender sent them\n"
 		  "  causal  after what their sender had read\n"
 		  "  total   one order for all members\n"

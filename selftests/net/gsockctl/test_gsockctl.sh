@@ -342,6 +342,10 @@ check_command 2 "'a/b' has a byte" cat a/b
 check_command 2 "'total.' is not an order: fifo, causal, total or safe" \
 	cat -o total. room
 check_command 2 'nothing is not an order' cat room -o
+orders_in_help() {
+	gsockctl cat --help | sed -n '/--order/,/--reply/p' | awk '!/--/ { print $1 }' | xargs
+}
+check 'the help of cat offers the same orders' gives 0 '^fifo causal total safe$' orders_in_help
 
 gsockctl monitor >"$tmp/mon" 2>&1 &
 mon=$!
