@@ -11,9 +11,8 @@ manual_src := $(B)/manual/src
 manual_texts := $(wildcard *.md COPYING */docs/*.rst */docs/*.svg tools/examples/*.*)
 manual_pages := $(lib_pages) $(wildcard kmod/docs/*.7 tools/toolkit/man/*.[37] \
 	tools/*/man/*.1 tools/toolkit/gsock/man/*.1 tools/*/*.8 tools/*/*/*.8)
-# The reference of admin.h is gsock-admin(3).
-manual_headers := $(filter-out %/admin.h,$(wildcard libgsock/include/gsock/*.h)) \
-	$(wildcard tools/toolkit/include/gsock/*.h) uapi/linux/group_netlink.h
+manual_headers := $(wildcard libgsock/include/gsock/*.h tools/toolkit/include/gsock/*.h) \
+	uapi/linux/group_netlink.h
 manual_includes := uapi/linux/group.h uapi/linux/group_diag.h
 
 html: $(B)/html/index.html ## build the manual, build/html/index.html

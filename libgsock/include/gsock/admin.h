@@ -465,6 +465,9 @@ int gsock_container_list(struct gsock_ctx *ctx, struct gsock_rec **containers);
  * string is valid until the next request with ctx.
  */
 const char *gsock_group_denial(struct gsock_ctx *ctx, const char *name);
+
+/* ---- Administering groups ---- */
+
 /*
  * Ask the cluster to change those attributes of a group that are not UINT32_MAX.
  * The request may be lost, so repeat it until gsock_group_get() shows the result.
