@@ -13,11 +13,20 @@ exec $(command -v qemu-system-x86_64) "\$@"
 END
 chmod +x bin/*
 
-# Root runs the lab as an ordinary user, if that user can read the tree.
+# Root runs the lab as an ordinary user, if the machine lets that user work at all. A sandbox
+# that is made for root may hide the tree from other users, or deny them /dev/null.
 as_user=(setpriv --reuid 65534 --regid 65534 --clear-groups)
-if [ $UID = 0 ] && "${as_user[@]}" test -x "$top/build/lab/usr/bin/gsockctl"; then
+user_can_work() {
+	"${as_user[@]}" test -x "$top/build/lab/usr/bin/gsockctl" &&
+		"${as_user[@]}" sh -c ': <>/dev/null'
+}
+
+if [ $UID != 0 ]; then
+	as_user=()
+elif user_can_work; then
 	chown 65534 "$tmp" .
 else
+	echo '# The lab runs as root, because other users cannot use the tree or /dev/null.'
 	as_user=()
 fi
 
