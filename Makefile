@@ -106,7 +106,7 @@ packages-check-all := test-all
 packages-check-distros := chroot
 $(foreach goal,bench bench-compare bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
 # A test of check-all that needs a further set has the goal deps-SET among its prerequisites.
-further_sets := arm64 chroot lint machines
+further_sets := arm64 bench chroot lint machines
 $(foreach set,$(further_sets),$(eval packages-deps-$(set) := $(set)))
 goal_packages := $(strip $(foreach goal,$(MAKECMDGOALS),$(packages-$(goal))))
 
