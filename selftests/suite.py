@@ -298,8 +298,11 @@ def own_guests(kernel):
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
         guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/cluster/long_wide.sh',
               {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '2G'}, extended=True),
+        # The script comes last. After it has ended, the kernel needs seconds to destroy its
+        # namespaces, which would take half of the processor from a program that measures time.
         guest(kernel, 'many',
-              'POLL_MS=200 bash /selftests/net/cluster/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',
+              'mass_exit 4000 1000 && api_lock_latency && '
+              'POLL_MS=200 bash /selftests/net/cluster/long_many_groups.sh',
               COUNTED, extended=True),
     ]
 
