@@ -242,15 +242,23 @@ def deserialize(name, data):
 # ---- clients ----
 
 class Grpc:
-    """A client for gRPC. An error is returned as {'code': number, 'message': text}."""
+    """A client for gRPC. An error is returned as {'code': number, 'message': text}.
 
-    def __init__(self, server, credentials=None):
+    The constructor waits for the connection, unless the server is expected to refuse it.
+    """
+
+    def __init__(self, server, credentials=None, refused=False):
         options = [('grpc.enable_http_proxy', 0), ('grpc.max_receive_message_length', -1),
                    ('grpc.use_local_subchannel_pool', 1)]
         if credentials:
             self.channel = grpc.secure_channel(server.endpoint, credentials, options)
         else:
             self.channel = grpc.insecure_channel(server.endpoint, options)
+
+        # gRPC 1.51 reads the errno of connect(2) after other calls that can overwrite it, and
+        # then abandons a good connection. It connects again, but a call would fail meanwhile.
+        if not refused:
+            grpc.channel_ready_future(self.channel).result(TIMEOUT_S)
 
     def start(self, name, request):
         """Begin a call, whose request may be encoded already. Return a function that ends it."""

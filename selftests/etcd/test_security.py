@@ -90,7 +90,7 @@ def test_mutual_tls():
                        FILES / 'app.crt', '--key', FILES / 'app.key', 'put', 'a', 'b'),
                (0, 'OK\n', ''))
         anonymous = grpc.ssl_channel_credentials((FILES / 'ca.crt').read_bytes())
-        assert not is_served(Grpc(gateway, anonymous))
+        assert not is_served(Grpc(gateway, anonymous, refused=True))
 
         # This takes many records, and more than the socket holds.
         client, value = json_client(gateway, 'app'), bytes(range(250)) * 4000
