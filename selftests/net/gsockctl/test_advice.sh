@@ -170,6 +170,25 @@ reinstalled() {
 check 'after a reinstallation, it is told how to get that vote back' reinstalled
 
 power_off {1..4}
+
+# Without their records, the hosts are new ones that have the file for three.
+starts_alone() {
+	local advice='gsockctl node set bootstrap-expect 1'
+	rm "$dir"/[12]/lib/gsock/host && boot 1 &&
+		wait_for 60 gives 2 "you can begin without them: run \"$advice\"" on 1 gsockctl status &&
+		on 1 sh -c "$advice" && wait_for 60 gives 1 '1 of 1 votes present' on 1 gsockctl status &&
+		reload 1 && wait_for 60 healthy 1
+}
+check 'a discovering host is told how to begin without the others' starts_alone
+
+later_host_waits() {
+	cp "$dir/1$conf" "$dir/2$conf" && link_cut 1 && boot 2 &&
+		wait_for 60 gives 2 'the first start needs all 3 hosts' on 2 gsockctl status &&
+		link_heal 1 && wait_for 60 gives 0 'cluster add db2' on 2 gsockctl status
+}
+check 'a later host with its file forms no second cluster' later_host_waits
+
+power_off 1 2
 rm -r "$dir"
 nodes_down
 finish

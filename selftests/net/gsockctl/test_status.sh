@@ -265,7 +265,7 @@ in_node 1 gsockctl node set bootstrap-expect 3
 check 'a first start with discovery reports how many hosts it has found' \
 	await_status 1 2 'the first start needs all 3 hosts, and has found 2'
 check 'it warns against starting without a host that has run before' \
-	await_status 1 2 'Only if they have never run in this cluster.* lower bootstrap-expect'
+	await_status 1 2 'Only if they have never run in this cluster.* bootstrap-expect 2'
 in_node 2 gsockctl node set bootstrap-expect 2
 check 'a node that has found its hosts reports one that waits for more' \
 	await_status 2 2 'waits for 3 hosts at the first start, and this one for 2'

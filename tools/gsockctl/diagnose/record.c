@@ -150,8 +150,12 @@ static void check_first_formation(struct report *r)
 			"the first start needs all %u hosts, and has found %u: "
 			"start the others, or repair the network. Only if they "
 			"have never run in this cluster, you can begin without "
-			"them: lower bootstrap-expect " IN_ALL_FILES,
-			needed, present);
+			"them: run \"gsockctl node set bootstrap-expect %u\" "
+			"on each host that is up, and reload gsock once the "
+			"cluster has formed. Do not lower the number in the "
+			"file: with a copy of it, a later host could form a "
+			"second cluster",
+			needed, present, present);
 	else
 		r->joining = true;
 }
