@@ -102,6 +102,28 @@ bool gpe_paths_are_clique(const struct gpe_node *node,
 	return true;
 }
 
+/*
+ * A node that is in no view calls this often while the others start, and then most links are
+ * missing. So the links are compared by words, and not pair by pair.
+ */
+void gpe_paths_keep_clique(const struct gpe_node *node, struct gpe_paths *paths)
+{
+	struct gpe_paths candidates = *paths;
+	const struct gpe_path *p;
+	u32 word;
+
+	*paths = (struct gpe_paths){};
+	gpe_for_each_path_in(p, node, &candidates) {
+		if (!gpe_path_reaches_all(node, p, paths))
+			continue;
+
+		/* A later node stays a candidate only if this one lists it. */
+		gpe_paths_add(paths, p);
+		for (word = 0; word * BITS_PER_LONG < node->paths_end; word++)
+			candidates.map[word] &= p->reaches.map[word];
+	}
+}
+
 bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];

@@ -47,6 +47,9 @@ void gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask,
 /* Return true if the nodes at @paths are pairwise linked. */
 bool gpe_paths_are_clique(const struct gpe_node *node,
 			  const struct gpe_paths *paths);
+/* Drop from @paths each node that lacks a link to an earlier one that stays. */
+void gpe_paths_keep_clique(const struct gpe_node *node,
+			   struct gpe_paths *paths);
 
 /* Where the heartbeats of a node place it, relative to this node's lineage. */
 enum gpe_standing {

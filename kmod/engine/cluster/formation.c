@@ -142,19 +142,6 @@ static bool gpe_formation_includes(const struct gpe_node *node,
 	return gpe_path_admitted(node, p) && !gpe_formation_is_newer(node, p);
 }
 
-/* Drop from @paths each node that lacks a link to an earlier one that stays. */
-static void gpe_paths_keep_clique(const struct gpe_node *node,
-				  struct gpe_paths *paths)
-{
-	struct gpe_paths all = *paths;
-	const struct gpe_path *p;
-
-	*paths = (struct gpe_paths){};
-	gpe_for_each_path_in(p, node, &all)
-		if (gpe_clique_can_add(node, p->nr, paths))
-			gpe_paths_add(paths, p);
-}
-
 void gpe_formation_paths(const struct gpe_node *node, struct gpe_paths *paths)
 {
 	const struct gpe_path *p;
@@ -166,8 +153,7 @@ void gpe_formation_paths(const struct gpe_node *node, struct gpe_paths *paths)
 			gpe_paths_add(paths, p);
 
 	/* A ballot whose nodes cannot share a view would keep all others from leading. */
-	if (!gpe_paths_are_clique(node, paths))
-		gpe_paths_keep_clique(node, paths);
+	gpe_paths_keep_clique(node, paths);
 }
 
 /* Return true if a node is heard that has the record of any cluster but @cluster. */
