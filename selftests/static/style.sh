@@ -107,11 +107,13 @@ packet_version() {
 }
 
 # A reboot undoes these commands. The two overrides for a failed disk are meant to end then.
+# A lower bootstrap-expect must not outlast the first start; the record that it forms does.
 lasting_remedies() {
 	local commands='(peer|bearer|key|access) (add|del|use)|node set [a-z-]+'
 
 	! cat tools/gsockctl/diagnose/*.[ch] | tr -d '\n' | sed 's/"[[:space:]\\]*"//g' |
-		grep -oE "gsockctl ($commands)" | grep -vE 'set (standalone|epoch-limit)$'
+		grep -oE "gsockctl ($commands)" |
+		grep -vE 'set (standalone|epoch-limit|bootstrap-expect)$'
 }
 
 check 'every source has an SPDX line' spdx

@@ -180,6 +180,7 @@ starts_alone() {
 		reload 1 && wait_for 60 healthy 1
 }
 check 'a discovering host is told how to begin without the others' starts_alone
+check 'its cluster outlasts a reboot' eval 'power_off 1 && boot 1 && wait_for 60 healthy 1'
 
 later_host_waits() {
 	cp "$dir/1$conf" "$dir/2$conf" && link_cut 1 && boot 2 &&
