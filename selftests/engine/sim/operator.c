@@ -188,8 +188,7 @@ static void wipe(struct sim_node *n)
 	disk_wipe(n);
 }
 
-/* Make @n a spare. It keeps its disk for the time being. */
-static void take_away(struct sim_node *n)
+void operator_take_away(struct sim_node *n)
 {
 	sim_trace("node %u is taken away", n->index);
 	switch_off(n);
@@ -206,7 +205,7 @@ static void retire(struct sim_node *n)
 		return;
 	if (record_entry(latest, n) && sim_chance(800))
 		return;
-	take_away(n);
+	operator_take_away(n);
 	disk_wipe(n);
 	reload_most();
 }
@@ -419,7 +418,7 @@ static void force(struct sim_node *n)
 	kept = reached_by(n);
 	for_each_present(other)
 		if (!is_in(other, kept))
-			take_away(other);
+			operator_take_away(other);
 	operator_force(n, kept);
 }
 
@@ -472,7 +471,7 @@ void operator_setup(void)
 
 	for_each_present(n)
 		if (n->index >= founders && sim_present() > 1)
-			take_away(n);
+			operator_take_away(n);
 	S.founders = operator_machines();
 	for_each_present(n)
 		n->file = S.founders;

@@ -143,6 +143,44 @@ static struct sim_node *find_newest(void)
 	return newest;
 }
 
+/* Return true if some hosts have an older record than @newest, but cannot form from it. */
+static bool outdated_hosts_are_stuck(const struct gpe_record *newest)
+{
+	const struct sim_node *n;
+	bool found = false;
+
+	for_each_present(n) {
+		struct gpe_record_info info = record_info(n);
+
+		if (!info.rec || !record_is_newer(newest, info.rec))
+			continue;
+		if (!info.stored || can_form(info.rec))
+			return false;
+		found = true;
+	}
+	return found;
+}
+
+/*
+ * Force the record of @newest. The engine refuses while outdated hosts might form a cluster.
+ * If they cannot, stop @newest and go on with them, as troubleshooting.rst advises.
+ */
+static bool force_record(struct sim_node *newest)
+{
+	int err = operator_force(newest, operator_machines());
+
+	if (err == -EBUSY && outdated_hosts_are_stuck(record_of(newest))) {
+		operator_take_away(newest);
+		repair_files();
+		return true;
+	}
+	if (err)
+		return false;
+
+	S.n_repairs++;
+	return true;
+}
+
 static bool restore_quorum(void)
 {
 	struct sim_node *n, *newest = find_newest();
@@ -157,11 +195,9 @@ static bool restore_quorum(void)
 		return true;
 	}
 
-	if (!newest || !S.operator|| S.n_repairs == REQUESTS_MAX ||
-			operator_force(newest, operator_machines()))
+	if (!newest || !S.operator || S.n_repairs == REQUESTS_MAX)
 		return false;
-	S.n_repairs++;
-	return true;
+	return force_record(newest);
 }
 
 bool repair_hosts(void)

@@ -771,6 +771,8 @@ u64 operator_machines(void);
 void operator_boot(struct sim_node *n);
 /* Change the peers of the running node @n, but not its file. */
 void operator_set_peers(struct sim_node *n, u64 peers);
+/* Switch @n off, and make it a spare. It keeps its disk for the time being. */
+void operator_take_away(struct sim_node *n);
 /* Force a record of @hosts, with one vote each, on @n. Return the engine's result. */
 int operator_force(struct sim_node *n, u64 hosts);
 /* @n begins to store a record. Perhaps schedule operator_cut_power() before it has. */
@@ -782,7 +784,7 @@ void operator_cut_power(struct sim_node *first);
 const struct gpe_host *repair_lost_entry(const struct gpe_record *rec);
 /* Let all files list the present machines, and reload them. */
 void repair_files(void);
-/* Start a host, or change or force the record, if that is needed. Return true if so. */
+/* Start or stop a host, or change or force the record, if needed. Return true if so. */
 bool repair_hosts(void);
 /* Return true if the record of @n is final and stored, and needs no repair. */
 bool repair_is_complete(const struct sim_node *n);

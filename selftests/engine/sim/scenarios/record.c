@@ -687,6 +687,52 @@ static void force_unstored(void)
 	run_ms(2 * WATCH_MS);
 }
 
+/*
+ * A formation renews a joint record, and the old voter does not store the renewal. Then the
+ * host with the new votes is lost. Node 2 cannot tell whether the voter's record has the change,
+ * so neither host can be forced until node 2 is stopped.
+ */
+static void force_unrenewed(void)
+{
+	const u32 voters = bit(0) | bit(1), kept = bit(0) | bit(2);
+
+	use_disks();
+	form_as("100");
+	run_ms(BOUND_MS);
+	stall_disks(bit(1));
+	request_hosts(0, "130");
+	await_joint(all());
+	run_ms(500);
+
+	/* The disks stall after they have stored the promises, but before the formation. */
+	crash(all());
+	stall_disks(0);
+	start(all());
+	run_ms(FORM_MS / 2);
+	stall_disks(voters);
+	expect_view(all(), REUNION_MS, "the hosts should renew the record");
+	run_ms(500);
+
+	wipe(bit(1));
+	reboot(kept);
+	stall_disks(0);
+	run_ms(WATCH_MS);
+	expect_result(operator_force(&S.node[0], kept), -EREMOTE,
+		      "the older record should not be forced");
+	expect_result(operator_force(&S.node[2], kept), -EBUSY,
+		      "the outdated voter should prevent a force");
+
+	crash(bit(2));
+	run_ms(BOUND_MS);
+	expect_result(operator_force(&S.node[0], bit(0)), 0,
+		      "the force should be permitted once node 2 is stopped");
+	expect_view(bit(0), REUNION_MS, "the voter should form a cluster");
+
+	start(bit(2));
+	expect_no_quorum(bit(2), WATCH_MS, "the stopped host should stay out");
+	wipe(bit(2));
+}
+
 /* A node is forced while the others go on, and reach far higher epochs. They yield. */
 static void false_force(void)
 {
@@ -834,6 +880,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  3, force_needless },
 	{ "force-unstored", "a force follows a change that a majority lacks", 4,
 	  4, force_unstored },
+	{ "force-unrenewed", "likewise, but it lacks only a renewal", 3, 3,
+	  force_unrenewed },
 	{ "false-force", "a host is forced beside a quorum", 3, 3,
 	  false_force },
 	{ "false-force-wedged",
