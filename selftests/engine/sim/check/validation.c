@@ -270,9 +270,11 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 {
 	const struct gpe_node *engine = n->host.engine;
 	const struct gpe_w_head *head = head_of(packet);
-	/* A timer of the same step may have selected another path to the source. */
+	/* The engine may have decoded only an earlier copy, from an unknown address. */
 	bool decoded = refused(n) == before.refused &&
+		       engine->pkt->path < engine->paths_end &&
 		       engine->pkt->number == be64_to_cpu(head->clear.number);
+	/* A timer of the same step may have selected another path to the source. */
 	u32 path = decoded && head->hop ? engine->pkt->path : before.path;
 	const struct gpe_path *p = &engine->path[path];
 	u64 *highest = &n->validation->highest[path];
