@@ -141,6 +141,11 @@ TEST_F(hostile, a_fault_ends_a_batch_between_messages)
 {
 	struct mmsghdr m[BATCH];
 	struct iovec iov[BATCH];
+	int limit = 4 << 20;
+
+	/* Nobody reads during a batch, so all of it must fit into the credit window. */
+	ASSERT_EQ(0, setsockopt(self->to, SOL_SOCKET, SO_RCVBUFFORCE, &limit,
+				sizeof(limit)));
 
 	vector(m, iov);
 	for (int round = 0; round < 4 * COUNT(sizes); round++) {
