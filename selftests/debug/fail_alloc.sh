@@ -38,6 +38,8 @@ retry() {
 	local i out
 	for i in $(seq 100); do
 		out=$("$@" 2>&1) && {
+			# A command that has only done a part of its work warns of that.
+			[[ $out != *warning:*'allocate memory'* ]] || continue
 			[ -z "$out" ] || echo "$out"
 			return
 		}
@@ -88,12 +90,12 @@ eval "$(declare -f node_config | sed '1s/node_config/node_config_v4/')"
 node_config() {
 	node_config_v4 "$@" || return
 	case $1 in
-	1) in_node 1 gsockctl bearer add fd00::1 discover on ;;
+	1) on_host 1 gsockctl bearer add fd00::1 discover on ;;
 	2)
 		ip -n n2 addr add 10.0.0.102/24 dev eth0 &&
-			in_node 2 gsockctl bearer add 10.0.0.102 discover on
+			on_host 2 gsockctl bearer add 10.0.0.102 discover on
 		;;
-	*) in_node "$1" gsockctl bearer add "fd00::$1" ;;
+	*) on_host "$1" gsockctl bearer add "fd00::$1" ;;
 	esac
 }
 
