@@ -6,7 +6,8 @@
 #
 # A round loads the module, forms a cluster, injects random faults (chaos.sh), checks
 # the members' histories, and unloads the module. Commands that fail for lack of memory
-# are retried. Every other round uses a key.
+# are retried. Every other round uses a key. A short round with a large cluster follows
+# the first one.
 #
 # A path is a call chain from the module to an allocator. In the first rounds, each
 # path fails on its first use. These rounds end when every allocation site has failed
@@ -303,6 +304,48 @@ round() {
 	rm -rf "$dir"
 }
 
+# ---- the round with a large cluster ----
+
+# Streams take a tree, and so have parents that forward, only on more than 16 nodes.
+tree_nodes=17
+
+# Failsite unwinds the stack at each allocation, so the usual rate of heartbeats would
+# overload the guest.
+large_cluster_up() {
+	local i
+	bridge_up
+	for i in $(seq $tree_nodes); do link_up "$i" || return; done
+	for i in $(seq $tree_nodes); do
+		HEARTBEAT_MS=1000 DETECT_MS=6000 node_config_v4 "$i" $tree_nodes || return
+	done
+	wait_for 60 view_is 1 $tree_nodes
+}
+
+change_record() {
+	in_node 1 gsockctl cluster set n2 votes 2 &&
+		wait_for 60 has_votes $((tree_nodes + 1)) 1 $tree_nodes
+}
+
+load_record() {
+	local spare=$((tree_nodes + 1))
+	STANDALONE=0 link_up $spare &&
+		in_node $spare gsockctl node set id 1 &&
+		retry in_node $spare supply_record 3
+}
+
+# Reach the allocation sites that a fixed cluster of three nodes never uses.
+large_round() {
+	# shellcheck disable=SC2034 # For node_config.
+	KEYED=0
+	check "$1: the module is loaded" load
+	check "$1: $tree_nodes nodes form a cluster" large_cluster_up
+	check "$1: the record can be changed" change_record
+	check "$1: all nodes are in one view" wait_for 60 view_is 1 $tree_nodes
+	check "$1: a record can be loaded" load_record
+	check "$1: all nodes can be removed" nodes_down
+	check "$1: the module can be unloaded" wait_for 10 rmmod gsock
+}
+
 # ---- progress ----
 
 paths() { tail -n +2 $debug/paths; }
@@ -348,6 +391,7 @@ while [ $round_nr -lt $rounds_max ]; do
 	round_nr=$((round_nr + 1))
 	seen=$(n_paths)
 	round "first uses fail, round $round_nr"
+	[ $round_nr != 1 ] || large_round 'first uses fail, large cluster'
 	update_progress
 	met=$(n_paths)
 	[ -s "$work/left" ] || [ $((20 * (met - seen))) -ge "$met" ] || break
