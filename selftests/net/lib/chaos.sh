@@ -140,12 +140,13 @@ slow_link() { # slow_link in|out NODE
 
 # blackhole replace|del FROM TO...: add or delete routes that drop all packets from node
 # FROM to the nodes TO. Errors are ignored, because an overlapping fault may have added
-# or deleted one of the routes already.
+# or deleted one of the routes already, or deleted the node.
 blackhole() {
 	local verb=$1 i=$2
 	shift 2
 	printf "route $verb blackhole 10.0.0.%s\n" "$@" |
 		quietly ip -n "n$i" -force -batch -
+	return 0
 }
 
 # split replace|del NODES: partition NODES, a string of digits, from all other nodes, or
