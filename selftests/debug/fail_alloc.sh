@@ -244,7 +244,6 @@ scenarios() {
 	local i
 	update_progress >/dev/null
 	[ -s "$work/left" ] || return
-	restore_links
 	wait_for 60 one_view
 	for i in $(seq $nodes); do
 		ip netns exec "n$i" gsockctl cat -k flood </dev/null >/dev/null 2>&1 &
@@ -260,6 +259,7 @@ scenarios() {
 inject_faults() {
 	run_faults "$seconds"
 	touch "$dir/quiesce"
+	restore_links
 	scenarios
 }
 
