@@ -19,7 +19,10 @@ git --git-dir=.git cat-file -e "$old_commit" 2>/dev/null ||
 	skip_all 'release 0.9 is built from the git history, which this tree lacks'
 trap '[ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
 
-explain() { all 'journalctl -q -n 20 -u "gsock*" -u holder; gsockctl status; true' 2>&1; }
+explain() {
+	all 'journalctl -q -n 20 -u "gsock*" -u holder; journalctl -q -k -n 10; gsockctl status
+		gsockctl peer show; gsockctl counters show; gsock store status conf; true' 2>&1
+}
 
 # ---- the machines ----
 
