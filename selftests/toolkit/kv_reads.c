@@ -134,6 +134,34 @@ SIM_SCENARIO(reads, any_fault)
 		    kvt_text('v', sim_one_in(2) ? LARGE_VALUE : 1));
 }
 
+/*
+ * A survey gets only one reply, just before the client would stop waiting for a majority. That
+ * wait may then end between two readings of the clock, and the read must begin all the same.
+ */
+SIM_SCENARIO(reads, survey_ends_within_a_step)
+{
+	struct kvt_client *c;
+
+	start(3);
+	c = client_on(3);
+	VERIFY(c, PUT("k", "1"));
+	sim_run(1500);
+
+	inject(STOPPED, 1);
+	inject(STOPPED, 2);
+	sim_node(3)->clock_read_us = 300;
+	for (int i = 0; i < 100; i++) {
+		struct sim_link link = { .delay_ms = 5 + i % 20 };
+		struct kvt_result r;
+
+		sim_set_link(sim_node(0), link);
+		r = kvt_run(c, KVT_OPS(GET("k")), GSOCK_KV_STALE, 1000);
+		SIM_CHECK(!r.error && r.count == 1);
+		sim_run(200);
+	}
+	kvt_exit(c);
+}
+
 static int lagging;
 
 static bool feeds_lagging_replica(struct sim_proc *p, const struct kit_dest *dest)

@@ -204,6 +204,8 @@ struct sim_disk;
  * @cpu_us: if not 0, the usual time that its processes lose at each SIM_AT_* point
  * @files_copied: the next replica that starts finds that its directory is a copy
  * @slewed: a time daemon makes its clock a tenth fast; setting this makes the clock jump ahead
+ * @clock_read_us: each kit_now() advances its clocks by less than this; 0: they stand still
+ *	within a step
  * @votes: 1; 0 suits a node that has only clients
  */
 struct sim_node {
@@ -225,6 +227,7 @@ struct sim_node {
 	uint32_t cpu_us;
 	bool files_copied;
 	bool slewed;
+	uint32_t clock_read_us;
 	int votes;
 };
 

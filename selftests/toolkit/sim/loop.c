@@ -44,6 +44,10 @@ static uint64_t clock_us(const struct gsock_loop *loop)
 
 uint64_t kit_now(struct gsock_loop *loop)
 {
+	struct sim_node *node = loop->proc->pub.node;
+
+	if (node->clock_read_us)
+		node_of(node)->clock_us += sim_random(node->clock_read_us);
 	return clock_us(loop) / MS;
 }
 

@@ -304,10 +304,11 @@ static void step_due(struct kit_timer *timer)
 /* ---- beginning and ending attempts ---- */
 
 /*
- * Return whether @call may send its request now. Only a stale read needs a good first
- * choice, since a replica that lags does not reply to a poll.
+ * Return whether @call may send its request now. @chosen says that the preferred replica has
+ * been chosen. Only a stale read needs a good first choice, since a replica that lags does not
+ * reply to a poll.
  */
-static bool may_start(struct call *call)
+static bool may_start(struct call *call, bool chosen)
 {
 	struct gsock_client *c = call->client;
 
@@ -315,7 +316,7 @@ static bool may_start(struct call *call)
 		return false;
 	if (call->type != STORE_STALE)
 		return true;
-	return c->single.reads < READS_MAX && !survey_settle(c);
+	return c->single.reads < READS_MAX && chosen;
 }
 
 static void start(struct call *call)
@@ -338,25 +339,27 @@ static void start_waiting(struct gsock_client *c)
 {
 	struct single_client *single = &c->single;
 	struct call *call;
-	uint64_t ms;
+	uint64_t wait_ms;
 
 	if (survey_is_due(c)) {
 		read_members(c);
 		survey_begin_round(c);
 	}
 
+	/* Ask only once. If the wait ended in between, a call would get no start and no timer. */
+	wait_ms = single->survey.present ? survey_settle(c) : NO_MEMBERS_MS;
+
 	TAILQ_FOREACH(call, &c->calls, link) {
 		if (!single->waiting)
 			return;
 		if (call->single.active && !call->single.started &&
-		    may_start(call))
+		    may_start(call, !wait_ms))
 			start(call);
 	}
 
 	/* Otherwise the end of a read continues. */
-	ms = single->survey.present ? survey_settle(c) : NO_MEMBERS_MS;
-	if (single->waiting && ms)
-		kit_timer_start(c->loop, &single->start, ms);
+	if (single->waiting && wait_ms)
+		kit_timer_start(c->loop, &single->start, wait_ms);
 }
 
 static void start_due(struct kit_timer *timer)

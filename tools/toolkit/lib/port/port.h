@@ -31,7 +31,10 @@
 /* Set the text of gsock_loop_error(), which may be an argument. Return @err. */
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Return milliseconds on a monotonic clock that includes the time in suspend. */
+/*
+ * Return milliseconds on a monotonic clock that includes the time in suspend. The clock also
+ * advances during a callback, so a decision to wait and its timer must use the same reading.
+ */
 uint64_t kit_now(struct gsock_loop *loop);
 /* Return microseconds on the same clock. */
 uint64_t kit_now_us(struct gsock_loop *loop);
