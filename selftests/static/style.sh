@@ -116,6 +116,13 @@ lasting_remedies() {
 		grep -vE 'set (standalone|epoch-limit|bootstrap-expect)$'
 }
 
+# MIN() and MAX() evaluate an argument twice. If the clock advances in between,
+# MAX(deadline - now(), 0) can be negative, and poll() then waits for ever.
+no_clock_in_min_or_max() {
+	! grep -HzoP '\b(MIN|MAX)\([^;{]*now(_[a-z]+)?\(.*' {libgsock,tools}/**/*.[ch] |
+		tr '\0' '\n' | grep .
+}
+
 check 'every source has an SPDX line' spdx
 check 'files include and call only what they may' selftests/static/includes.sh
 check 'the documents name only identifiers and files that exist' selftests/static/references.sh
@@ -124,6 +131,7 @@ check 'group-examples(7) shows the recipes as they are' env -C tools/examples \
 	python3 ../../selftests/lab/follow_tutorial.py ../../kmod/docs/group-examples.7 listings
 check 'the documents name only goals and tests that exist' selftests/static/goals.py
 check 'the C sources of the product are formatted' format
+check 'no argument of MIN() or MAX() reads the clock' no_clock_in_min_or_max
 check 'shellcheck' scripts "${1-}"
 check 'pyflakes' pyflakes
 [ "${1-}" = quick ] || check 'checkpatch --strict' patch

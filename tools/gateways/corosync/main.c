@@ -219,7 +219,10 @@ static void wait_for_work(struct pollfd *fds)
 	fds[POLL_SIGNALS] = (struct pollfd){ process.signals, POLLIN };
 	n += server_poll_fds(&process.server, fds + n, &deadline);
 
-	timeout_ms = MAX(deadline - now_ms(), 0);
+	/* A negative timeout would mean no limit. */
+	timeout_ms = deadline - now_ms();
+	if (timeout_ms < 0)
+		timeout_ms = 0;
 	poll(fds, n, MIN(timeout_ms, INT_MAX));
 }
 

@@ -201,9 +201,13 @@ static int64_t new_deadline(const struct client *c)
 
 static int ms_until(int64_t deadline)
 {
+	int64_t left_ms;
+
 	if (deadline == NO_TIMEOUT)
 		return NO_TIMEOUT;
-	return MAX(deadline - now_ms(), 0);
+
+	left_ms = deadline - now_ms();
+	return MAX(left_ms, 0);
 }
 
 /* Wait for a record or for the poll(2) @events, and receive. Return 0 or -errno. */

@@ -262,13 +262,15 @@ static int wait_idle(struct server *server)
 {
 	short events = server->reply_len ? POLLIN | POLLOUT : POLLIN;
 	uint64_t since = now_ns();
+	uint64_t waited_ns;
 	int ret;
 
 	if (!server->counting)
 		return session_wait(&server->s, events, NEVER);
 
 	ret = session_wait(&server->s, events, since + WAIT_MAX_NS);
-	server->idle_ns += MIN(now_ns() - since, WAIT_MAX_NS);
+	waited_ns = now_ns() - since;
+	server->idle_ns += MIN(waited_ns, WAIT_MAX_NS);
 	return ret;
 }
 

@@ -237,9 +237,11 @@ static int exchange(struct gsock_vote_client *c, enum vote_type type,
 	/* A survey needs every reply, and the others only to report dissent. */
 	grace_ms = c->surveying ? INT_MAX : MIN(c->service.grace_ms, INT_MAX);
 	err = run_until(c, &c->accepted, deadline);
-	if (!err)
-		err = run_until(c, &c->complete,
-				MIN(deadline, kit_now(loop) + grace_ms));
+	if (!err) {
+		uint64_t grace_end = kit_now(loop) + grace_ms;
+
+		err = run_until(c, &c->complete, MIN(deadline, grace_end));
+	}
 
 	if (c->sock && !c->complete) {
 		if (kit_cancel(c->sock, c->query))
