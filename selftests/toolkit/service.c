@@ -146,14 +146,16 @@ SIM_SCENARIO(service, late_reply)
 	SIM_AWAIT(w->listed == 0x14, LATE_MS);
 }
 
-/* Leave the search with one instance, which has a time to live. */
-static void begin_with_one_instance(void)
+/* Leave the search with one instance, which has a time to live. Return the search. */
+static struct sim_proc *begin_with_one_instance(void)
 {
-	begin(1);
+	struct sim_proc *p = begin(1);
+
 	SIM_AWAIT(w->listed == 0x15, 1000);
 	sim_kill(w->instance[2].proc);
 	sim_kill(w->instance[4].proc);
 	SIM_AWAIT(w->listed == 0x01, 1000);
+	return p;
 }
 
 /* The link of the search fails again and again, too briefly for a suspension. */
@@ -173,6 +175,25 @@ SIM_SCENARIO(service, short_outages)
 		SIM_AWAIT(w->listed == 0x01, 3 * TTL_MS);
 	}
 	SIM_CHECK(!w->empty_lists);
+}
+
+/*
+ * The search reads a reply at about the end of the time that it states. That time may then end
+ * between two readings of the clock.
+ */
+SIM_SCENARIO(service, reply_ages_within_a_step)
+{
+	struct sim_proc *p = begin_with_one_instance();
+
+	sim_node(1)->clock_read_us = 20000;
+	for (int i = 0; i < 300; i++) {
+		sim_break(p, SIM_AT_RECV, 1);
+		SIM_AWAIT(p->paused, TTL_MS);
+		sim_run(TTL_MS - sim_random(TTL_MS / 3));
+		sim_resume(p);
+		sim_run(TTL_MS);
+		SIM_CHECK(!w->empty_lists);
+	}
 }
 
 SIM_SCENARIO(service, last_instance_hangs)

@@ -446,32 +446,29 @@ static struct peer *peer_of_query(struct gsock_service *s, uint32_t query)
 /*
  * List an instance for the rest of its time to live. The search ends the listing, since
  * an instance that hangs cannot. It counts the time from its query, so that a reply that
- * was read late does not extend the lease (SV1).
+ * was read late does not extend the lease (SV1). @age_ms is the time since that query.
  */
-static void renew_listing(struct peer *p, const struct service_reply *reply)
+static void renew_listing(struct peer *p, const struct service_reply *reply,
+			  uint64_t age_ms)
 {
 	struct gsock_service *s = p->search;
-	uint64_t waited = kit_now(s->loop) - p->asked;
 	uint32_t interval = reply->ttl_ms / QUERIES_PER_TTL;
-	bool alive = reply->left_ms > waited;
+	bool alive = reply->left_ms > age_ms;
 
 	/* The next query counts from the last one too, so that it precedes the expiry. */
 	set_listed(p, alive);
 	kit_timer_start(s->loop, &p->poll,
-			waited < interval ? interval - waited : 0);
+			age_ms < interval ? interval - age_ms : 0);
 	if (alive)
-		kit_timer_start(s->loop, &p->expiry, reply->left_ms - waited);
+		kit_timer_start(s->loop, &p->expiry, reply->left_ms - age_ms);
 }
 
 /*
  * Return whether @reply states a time to live that has passed since the query. The
  * instance may have been renewed meanwhile, so such a reply says nothing about it.
  */
-static bool reply_is_stale(const struct peer *p,
-			   const struct service_reply *reply)
+static bool reply_is_stale(const struct service_reply *reply, uint64_t age_ms)
 {
-	uint64_t age_ms = kit_now(p->search->loop) - p->asked;
-
 	return reply->left_ms && reply->left_ms <= age_ms;
 }
 
@@ -492,6 +489,7 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 	struct gsock_service *s = arg;
 	struct service_reply reply;
 	struct peer *p;
+	uint64_t age_ms;
 
 	p = peer_of_query(s, msg->reply.id);
 	if (!p)
@@ -503,7 +501,9 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 		query_failed(p, QUERY_MS);
 		return;
 	}
-	if (reply_is_stale(p, &reply)) {
+
+	age_ms = kit_now(s->loop) - p->asked;
+	if (reply_is_stale(&reply, age_ms)) {
 		query_failed(p, 0);
 		return;
 	}
@@ -521,7 +521,7 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 
 	strcpy(p->entry.attrs, reply.attrs);
 	if (reply.ttl_ms)
-		renew_listing(p, &reply);
+		renew_listing(p, &reply, age_ms);
 	else
 		set_listed(p, true);
 }
