@@ -38,10 +38,9 @@ void health_restart(struct health *health, struct job *job)
 }
 
 enum health_result health_step(struct health *health, struct job *job,
-			       int *timeout_ms)
+			       uint64_t now, int *timeout_ms)
 {
 	enum health_result result = HEALTH_NO_RESULT;
-	uint64_t now = kit_now(job->cmd->loop);
 
 	*timeout_ms = -1;
 	if (!health->script || job_reason(job) || job->stopping) {

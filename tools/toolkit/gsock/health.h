@@ -33,9 +33,10 @@ void health_restart(struct health *health, struct job *job);
 /*
  * Finish, kill or start a run as needed; call this before each job_step(). Return the
  * result of a run that has just ended. Set *@timeout_ms to the time until the next call,
- * or to -1. No check runs once the job has been asked to end.
+ * or to -1. No check runs once the job has been asked to end. @now is from kit_now(); a caller
+ * that compares the result with a deadline of its own must use the same reading.
  */
 enum health_result health_step(struct health *health, struct job *job,
-			       int *timeout_ms);
+			       uint64_t now, int *timeout_ms);
 
 #endif /* GSOCK_HEALTH_H */

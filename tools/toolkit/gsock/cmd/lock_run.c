@@ -455,10 +455,11 @@ static int take_over(struct holder *holder)
 /* Return the result of a run that has ended, or else step the loop once. */
 static enum health_result step_check(struct holder *holder)
 {
+	uint64_t now = kit_now(holder->cmd->loop);
 	enum health_result result;
 	int timeout_ms;
 
-	result = health_step(&holder->health, &holder->job, &timeout_ms);
+	result = health_step(&holder->health, &holder->job, now, &timeout_ms);
 	if (result == HEALTH_NO_RESULT)
 		job_step_helper(&holder->job, timeout_ms);
 	return result;
@@ -632,7 +633,7 @@ static int check_health(struct holder *holder)
 	enum health_result result;
 	int timeout_ms;
 
-	result = health_step(health, &holder->job, &timeout_ms);
+	result = health_step(health, &holder->job, now, &timeout_ms);
 	if (result == HEALTH_PASSED)
 		holder->healthy_at = now;
 

@@ -59,7 +59,9 @@ static int run_job(struct job *job, struct gsock_service *service,
 
 	job_start(job, NULL);
 	do {
-		if (health_step(health, job, &timeout_ms) == HEALTH_PASSED)
+		uint64_t now = kit_now(job->cmd->loop);
+
+		if (health_step(health, job, now, &timeout_ms) == HEALTH_PASSED)
 			gsock_service_renew(service);
 		running = job_step(job, timeout_ms);
 		err = check_instance(job->cmd, service, &suspended);
