@@ -60,6 +60,7 @@ distance_named() {
 
 slowness_named() {
 	prints 'node n5 .* is slow: .* late for [0-9]+ m?s, and took [0-9]{4,} ms' 1 status &&
+		prints 'far away, .* cluster set detect' 1 status &&
 		! ctl 1 status >/dev/null &&
 		prints '^gsock_peer_slow\{peer="n5",.*\} 1$' 1 metrics &&
 		prints '^gsock_peer_slow\{peer="n2",.*\} 0$' 1 metrics &&

@@ -95,8 +95,8 @@ static void report_slow(struct report *r, const struct gsock_rec *peer)
 		"node %s at %s is slow: its replies have been late for %s, and "
 		"took %" PRIu64 " ms%s. If gsockctl status on a third node "
 		"names it too, relieve its link or processor, and otherwise "
-		"the link from here. If it is that far away, raise "
-		"detect " IN_ALL_FILES,
+		"the link from here. If it is that far away, raise detect to "
+		"more than six round trips: gsockctl cluster set detect TIME",
 		peer_node_text(peer, name), endpoint_text(peer, at),
 		ago_text(delayed_ms(peer), ago), delay_ms(peer),
 		find_in_view(r->now->node, node) ?
