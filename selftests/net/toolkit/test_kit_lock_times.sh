@@ -105,8 +105,9 @@ missing_host() {
 	ctl 3 access add lock:idle reader user 1000 || return
 	/bin/nsenter -n/run/netns/n3 -S 1000 -G 1000 gsock lock show -w idle >reader.out 2>&1 &
 	pid[reader]=$!
-	says 71 'may be held.*--force' lock 3 -n -E 0 other -- true &&
-		says 1 'may hold locks' lock 3 show && says 1 'may be held' lock 3 break other &&
+	says 71 'may be held.*--force NAME' lock 3 -n -E 0 other -- true &&
+		says 1 'may hold locks.*show NAME' lock 3 show &&
+		says 1 'may be held' lock 3 break other &&
 		wait_for 3 grep unknown k.out && wait_for 3 grep unknown idle.out &&
 		wait_for 3 grep unknown reader.out &&
 		! grep -E 'holds|free' k.out idle.out reader.out && ! holds b &&

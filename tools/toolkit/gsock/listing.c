@@ -222,7 +222,7 @@ static int check_absent_holders(struct cmd *cmd)
 
 	return kit_fail(cmd->loop, -EBUSY,
 			"a host that is out of touch may hold locks; "
-			"try again later, or see 'gsock lock show'");
+			"try again later, or see 'gsock lock show NAME'");
 }
 
 int lock_list(struct cmd *cmd)

@@ -137,7 +137,7 @@ static int fail_unknown(const struct lock_slot *slot, int err)
 	return kit_fail(
 		slot->lock->loop, err,
 		"%s may be held on a host that is absent; start that "
-		"host or, if it is down, run 'gsock lock break --force'",
+		"host or, if it is down, run 'gsock lock break --force NAME'",
 		slot->group);
 }
 
