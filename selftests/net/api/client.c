@@ -194,11 +194,15 @@ static int connect_with(const char *name, struct group_props props)
 
 TEST(client_requests_only_the_type)
 {
-	struct group_props props = { .msg_max = 5000,
-				     .slow_ms = 1000,
-				     .type = "0123456789abcdef" };
-	struct group_props request = { .type = "0123456789abcdef" };
-	int typed = join_with("typed", &props, 0), plain = join("plain");
+	struct group_props props = { .msg_max = 5000, .slow_ms = 1000 };
+	struct group_props request = {};
+	int typed, plain;
+
+	/* The type fills its field, and so has no terminator. */
+	memcpy(props.type, "0123456789abcdef", GROUP_TYPE_LEN);
+	memcpy(request.type, props.type, GROUP_TYPE_LEN);
+	typed = join_with("typed", &props, 0);
+	plain = join("plain");
 
 	EXPECT_EQ(0, connect_with("typed", (struct group_props){}));
 	EXPECT_EQ(0, connect_with("typed", request));

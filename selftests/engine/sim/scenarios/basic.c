@@ -610,13 +610,13 @@ static void pause_in_join(void)
 /* A node, possibly the senior, pauses during a formation. */
 static void pause_in_formation(void)
 {
-	u32 i = sim_rand(2), k;
+	u32 i = sim_rand(2);
 	u64 end;
 
 	start(all());
 	/* Wait until the first node has started a ballot or installed the view. */
 	end = S.now + FORM_MS * SIM_MS;
-	for (k = 0; !S.failed && S.now < end; k++) {
+	while (!S.failed && S.now < end) {
 		run_steps(1);
 		if (state_is(0, GPE_ST_NORMAL) ||
 		    counter_sum(1, GPE_CNT_BALLOTS))
