@@ -49,6 +49,11 @@ put_libraries() {
 		[ -e "$root$l" ] && continue
 		mkdir -p "$root$(dirname "$l")"
 		cp -L "$l" "$root$l"
+
+		# A guest has no ld.so.cache, so it searches only the standard directories.
+		[[ $l == /lib* || $l == /usr/lib* ]] && continue
+		mkdir -p "$root/usr/lib"
+		ln -sf "$l" "$root/usr/lib/"
 	done < <(LD_LIBRARY_PATH=$build/lib ldd "$@" 2>/dev/null | grep -v ':$' |
 		grep -o '/[^ ]*' | grep -v "^$build" || true)
 }
