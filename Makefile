@@ -35,7 +35,14 @@ PYTHONDIR ?= $(shell tools/packaging/pythondir.sh $(PREFIX))
 CFLAGS ?= -O2 -g
 # WERROR=1 is for developers: a warning of a newer compiler must not stop a user's build.
 werror := $(if $(WERROR),-Werror)
-WARN := -Wall -Wextra $(werror) -std=gnu11
+# User space is C23, for GCC 16. The Debian packages and the lab's image must be built with the
+# distribution's compiler, so they lower GCC_MIN. GCC 12 and 13 know only a draft of C23. The
+# module has the compiler and the standard of its kernel.
+GCC_MIN ?= 16
+c_standard := $(if $(filter 12 13,$(GCC_MIN)),gnu2x,gnu23)
+WARN := -Wall -Wextra $(werror) -std=$(c_standard)
+# The compiler for libFuzzer, for the toolkit's simulator and for the 32-bit test.
+export CLANG ?= clang-22
 # The output directory, and the root of the installation.
 B := build
 dest = $(DESTDIR)$(PREFIX)
@@ -128,13 +135,20 @@ $(further_sets:%=deps-%): goal-packages
 
 # ---- user-space objects ----
 
+# Name a compiler that is too old, before it fails in a less obvious way.
+$(B)/compiler.stamp: | $(B)/deps-build.stamp
+	@version=$$($(CC) -dumpversion); [ "$${version%%.*}" -ge $(GCC_MIN) ] || { \
+		echo "$(CC) has version $$version, but GCC $(GCC_MIN) or later is needed. Select one with CC=," \
+			"or add GCC_MIN=12 to build with the compiler of Debian 12 or 13." >&2; exit 1; }
+	@touch $@
+
 # $(call objects,DIR,SOURCES): the objects of SOURCES under DIR.
 objects = $(patsubst %.c,$(1)/%.o,$(2))
 
 # $(eval $(call compile_rule,DIR,COMMAND,ORDER_ONLY)): compile any source into DIR
 # with COMMAND, and track the headers that it includes.
 define compile_rule
-$(1)/%.o: %.c | $(3)
+$(1)/%.o: %.c | $(B)/compiler.stamp $(3)
 	@mkdir -p $$(@D)
 	$(2) -MMD -MP -c $$< -o $$@
 -include $(shell find $(1) -name '*.d' 2>/dev/null)

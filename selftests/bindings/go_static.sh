@@ -29,8 +29,8 @@ check 'the package needs only x/sys, and no cgo' gives 0 '^$' foreign_dependenci
 # agrees FILE GOARCH TARGET: the kernel's headers for this machine serve all targets, because
 # <linux/group.h> takes only types of fixed size from them.
 agrees() {
-	"$tmp/layout" "$1" "$2" | clang --target="$3" -ffreestanding -fsyntax-only -Iuapi \
-		-isystem /usr/include -isystem "/usr/include/$(cc -print-multiarch)" -x c -
+	"$tmp/layout" "$1" "$2" | "${CLANG:-clang-22}" --target="$3" -ffreestanding -fsyntax-only \
+		-Iuapi -isystem /usr/include -isystem "/usr/include/$(cc -print-multiarch)" -x c -
 }
 check 'the comparison is built' go build -o "$tmp/layout" selftests/net/go/layout.go || finish
 for pair in amd64:x86_64-linux-gnu 386:i386-linux-gnu arm64:aarch64-linux-gnu \

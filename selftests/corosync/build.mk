@@ -7,7 +7,7 @@ CS := $(B)/corosync
 # ---- without a kernel ----
 
 # The simulator and the fuzzers share their objects.
-corosync_test_cc := clang $(SAN) -gline-tables-only $(WARN) $(COROSYNC_CFLAGS) -Iselftests/corosync
+corosync_test_cc := $(CLANG) $(SAN) -gline-tables-only $(WARN) $(COROSYNC_CFLAGS) -Iselftests/corosync
 $(CS)/obj/tools/%.o: FUZZ_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
 $(eval $(call compile_rule,$(CS)/obj,@$(corosync_test_cc) $$(FUZZ_GUIDE),$(test_deps)))
 corosync_fixture := $(call objects,$(CS)/obj,$(corosync_core_src) selftests/corosync/fixture.c)
@@ -15,15 +15,15 @@ corosync_sim_obj := $(corosync_fixture) \
 	$(call objects,$(CS)/obj,$(wildcard selftests/corosync/sim/*.c))
 
 $(CS)/sim: $(corosync_sim_obj)
-	@clang $(SAN) $^ -o $@
+	@$(CLANG) $(SAN) $^ -o $@
 corosync-mutants: $(CS)/sim
 	@selftests/toolkit/mutants.py --dir selftests/corosync/mutants --sim $< \
-		--compile '$(corosync_test_cc)' --link 'clang $(SAN)' \
+		--compile '$(corosync_test_cc)' --link '$(CLANG) $(SAN)' \
 		--objects '$(corosync_sim_obj)' $(MUTANTS)
 
 corosync_fuzzers := $(CS)/fuzz_daemon $(CS)/fuzz_config
 $(corosync_fuzzers): $(CS)/fuzz_%: $(CS)/obj/selftests/corosync/fuzz/%.o $(corosync_fixture)
-	@clang $(SAN) -fsanitize=fuzzer $^ -o $@
+	@$(CLANG) $(SAN) -fsanitize=fuzzer $^ -o $@
 
 # ---- in a guest ----
 

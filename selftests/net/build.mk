@@ -36,11 +36,11 @@ $(B)/guest/auction%: tools/examples/tutorial/auction%.c $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
 	@$(CC) $(CFLAGS) $(LIB_INC) $^ -o $@
 
-# Static, because the guest has no 32-bit libraries.
-$(eval $(call compile_rule,$(B)/obj/net32,@$$(CC) -m32 $$(CFLAGS) $(NET_CFLAGS),$(B)/linux/stamp))
+# Static, because the guest has no 32-bit libraries. Not every GCC can link for i386.
+$(eval $(call compile_rule,$(B)/obj/net32,@$(CLANG) -m32 $$(CFLAGS) $(NET_CFLAGS),$(B)/linux/stamp))
 $(B)/bin/api_abi_layout32: $(B)/obj/net32/selftests/net/api/abi_layout.o
 	@mkdir -p $(@D)
-	@$(CC) -m32 -static $^ -o $@
+	@$(CLANG) -m32 -static $^ -o $@
 
 # Tests start the commands thousands of times, and under emulation dynamic linking takes two
 # thirds of their run time. The log hides the linker's warnings about getpwnam() etc.

@@ -35,6 +35,14 @@ stub apt-get "echo \"\$*\" >>$tmp/calls
 apt_was_idle() { [ ! -s "$tmp/calls" ]; }
 installations() { grep -c -- '^-q install .* libnl-genl-3-dev' "$tmp/calls"; }
 
+# ---- the compiler ----
+
+stub old-cc '[ "$1" != -dumpversion ] || echo 15.1.0'
+with_old_compiler() { make -o "$tmp/old/deps-build.stamp" B="$tmp/old" CC="$tmp/bin/old-cc" "$@"; }
+mkdir "$tmp/old"
+check 'an old compiler is named' says 2 'version 15.1.0, but GCC 16' with_old_compiler GCC_MIN=16 lib
+check 'GCC_MIN permits it' with_old_compiler GCC_MIN=12 "$tmp/old/compiler.stamp"
+
 # ---- which goals install ----
 
 only_names() { says 2 'apt install .*libnl-genl-3-dev' run "$@" && apt_was_idle; }

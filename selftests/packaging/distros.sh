@@ -34,7 +34,8 @@ as_user() {
 	shift
 	in_root setpriv --reuid reader --regid reader --init-groups \
 		env -i -C /home/reader/gsock HOME=/home/reader PATH=/usr/local/bin:/usr/bin:/bin \
-		LANG=C.UTF-8 ${MIRROR:+"MIRROR=$MIRROR"} "$@" </dev/null >"$log" 2>&1 || status=$?
+		LANG=C.UTF-8 GCC_MIN=12 ${MIRROR:+"MIRROR=$MIRROR"} "$@" </dev/null >"$log" 2>&1 ||
+		status=$?
 	echo "# $*: $((SECONDS - began)) s" >>"$log"
 	tail -n 40 "$log"
 	return "$status"

@@ -27,7 +27,7 @@ module() {
 		in_root modinfo -F signer "/$ko" | grep .
 }
 
-install_all() { in_root make -s -C /gsock install dkms-install; }
+install_all() { in_root make -s -C /gsock GCC_MIN=12 install dkms-install; }
 version() { in_root dkms status gsock | cut -d , -f 1 | sort -u; }
 
 check 'there is a fresh Debian with the headers of 6.1' fresh

@@ -65,7 +65,8 @@ check 'an example can be built with what is installed' example chat gsock
 check 'so can an example of the toolkit' example tickets gsock-store
 
 macros_work_in_cxx() {
-	clang -x c++ -std=c++20 -pedantic -Wall -Werror -I"$to/usr/include" -o "$to/macros" - <<-END &&
+	"${CLANG:-clang-22}" -x c++ -std=c++20 -pedantic -Wall -Werror \
+		-I"$to/usr/include" -o "$to/macros" - <<-END &&
 		#include <gsock.h>
 		#include <gsock/lock.h>
 		int main()

@@ -16,7 +16,8 @@ sources=/root/gsock
 
 # in_sources COMMAND...: the root inherits only these variables.
 in_sources() {
-	in_root env -C $sources LANG=C.UTF-8 WERROR="${WERROR-}" ${MIRROR:+"MIRROR=$MIRROR"} "$@"
+	in_root env -C $sources LANG=C.UTF-8 WERROR="${WERROR-}" GCC_MIN=14 \
+		${MIRROR:+"MIRROR=$MIRROR"} "$@"
 }
 
 prepare() {

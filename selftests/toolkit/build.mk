@@ -11,7 +11,7 @@ kit_sim_src := $(kit_machine_src) $(kit_linear_src) $(wildcard selftests/toolkit
 kit_objects = $(call objects,$(B)/kit/obj,$(1))
 
 # Simulator and fuzzer share their objects. Only the product's branches guide libFuzzer.
-KIT_SIM_CC := clang $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
+KIT_SIM_CC := $(CLANG) $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
 	-Iselftests/toolkit -DKIT_ASSERTIONS
 kit_coverage := -fsanitize-coverage=inline-8bit-counters,pc-table
 $(B)/kit/obj/tools/toolkit/%.o $(B)/kit/obj/$(flow_gen)/%.o: KIT_GUIDE := $(kit_coverage)
@@ -22,7 +22,7 @@ $(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(check_dep
 
 # sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.
 kit_wrapped := malloc calloc realloc reallocarray free strdup strndup asprintf
-KIT_SIM_LD = clang $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS) $(SODIUM_LIBS)
+KIT_SIM_LD = $(CLANG) $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS) $(SODIUM_LIBS)
 kit_sim_obj := $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/main.c)
 $(B)/kit-sim: $(kit_sim_obj)
 	@$(KIT_SIM_LD) $^ -o $@
@@ -36,7 +36,7 @@ kit-mutants: $(B)/kit-sim
 		--objects '$(kit_sim_obj)' --sim $< $(MUTANTS)
 
 $(B)/kit/test_linear: $(call kit_objects,$(kit_linear_src) selftests/toolkit/linear/test_linear.c)
-	@clang $(SAN) -no-pie $^ -o $@ -lcmocka
+	@$(CLANG) $(SAN) -no-pie $^ -o $@ -lcmocka
 
 $(eval $(call compile_rule,$(B)/obj/linear,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS)))
 $(B)/bin/linearizable: $(call objects,$(B)/obj/linear,$(kit_linear_src) selftests/toolkit/linear/main.c)

@@ -13,6 +13,7 @@ set -u
 mode=${1-} sets=("${@:2}")
 PATH+=:/usr/sbin:/sbin
 release=$(uname -r)
+clang=${CLANG:-clang-22}
 
 # Installing or upgrading one of these packages changes how the machine boots.
 boot_packages='(linux|kernel)-(image|binary|modules|signed)-.*|(proxmox|pve)-kernel-.*'
@@ -108,8 +109,8 @@ requirements() {
 	check)
 		requirements guest
 		cat <<-END
-			clang			program clang
-			libclang-rt-dev		sanitizer address
+			clang-22		program $clang
+			libclang-rt-22-dev	sanitizer address
 			libcmocka-dev		library cmocka
 			python3			python ctypes
 		END
@@ -262,8 +263,8 @@ present() {
 	crate) compgen -G "/usr/share/cargo/registry/$2-[0-9]*" ;;
 	header) ${CC:-cc} -E - <<<"#include <$2>" ;;
 	shared-object) ldconfig -p | grep -F "$2" ;;
-	libc) links cc "$2" ;;
-	sanitizer) links clang "-fsanitize=$2" ;;
+	libc) links "$clang" "$2" ;;
+	sanitizer) links "$clang" "-fsanitize=$2" ;;
 	perl) perl "-M$2" -e '' ;;
 	python) /usr/bin/python3 -c "import $2" ;;
 	esac >/dev/null 2>&1
@@ -272,8 +273,8 @@ present() {
 # describe KIND NAME
 describe() {
 	case $1 in
-	libc) echo "the C library for \`cc $2\`" ;;
-	sanitizer) echo "the runtime of \`clang -fsanitize=$2\`" ;;
+	libc) echo "the C library for \`$clang $2\`" ;;
+	sanitizer) echo "the runtime of \`$clang -fsanitize=$2\`" ;;
 	library | library-or-sources) echo "the library $2, with its headers" ;;
 	shared-object) echo "the library $2" ;;
 	perl | python) echo "the ${1^} module $2" ;;

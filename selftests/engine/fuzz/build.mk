@@ -10,12 +10,12 @@ FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
 # is several times slower, and makes runs depend on addresses.
 $(F)/obj/kmod/%.o: FUZZ_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
 $(eval $(call compile_rule,$(F)/obj, \
-	@clang $(SAN) -gline-tables-only $$(FUZZ_GUIDE) $(WARN) $(ENGINE_INC),$(test_deps)))
+	@$(CLANG) $(SAN) -gline-tables-only $$(FUZZ_GUIDE) $(WARN) $(ENGINE_INC),$(test_deps)))
 $(F)/fuzz_decode: $(F)/obj/selftests/engine/fuzz/fuzz_decode.o
 $(F)/fuzz_step: $(patsubst %.c,$(F)/obj/%.o,$(fuzz_step_src) selftests/engine/fuzz/mutate.c)
 $(F)/fuzz_step: FUZZ_LINK := $(FUZZ_WRAP)
 $(F)/fuzz_decode $(F)/fuzz_step: $(patsubst %.c,$(F)/obj/%.o,$(engine_src) $(shim_src))
-	@clang $(SAN) -fsanitize=fuzzer $(FUZZ_LINK) $^ -o $@
+	@$(CLANG) $(SAN) -fsanitize=fuzzer $(FUZZ_LINK) $^ -o $@
 
 $(F)/seeds/stamp: $(B)/sim
 	@rm -rf $(@D)
