@@ -314,23 +314,23 @@ tree_nodes=17
 large_cluster_up() {
 	local i
 	bridge_up
-	for i in $(seq $tree_nodes); do link_up "$i" || return; done
-	for i in $(seq $tree_nodes); do
-		HEARTBEAT_MS=1000 DETECT_MS=6000 node_config_v4 "$i" $tree_nodes || return
+	for i in $(seq "$tree_nodes"); do link_up "$i" || return; done
+	for i in $(seq "$tree_nodes"); do
+		HEARTBEAT_MS=1000 DETECT_MS=6000 node_config_v4 "$i" "$tree_nodes" || return
 	done
-	wait_for 60 view_is 1 $tree_nodes
+	wait_for 60 view_is 1 "$tree_nodes"
 }
 
 change_record() {
 	in_node 1 gsockctl cluster set n2 votes 2 &&
-		wait_for 60 has_votes $((tree_nodes + 1)) 1 $tree_nodes
+		wait_for 60 has_votes $((tree_nodes + 1)) 1 "$tree_nodes"
 }
 
 load_record() {
 	local spare=$((tree_nodes + 1))
-	STANDALONE=0 link_up $spare &&
-		in_node $spare gsockctl node set id 1 &&
-		retry in_node $spare supply_record 3
+	STANDALONE=0 link_up "$spare" &&
+		in_node "$spare" gsockctl node set id 1 &&
+		retry in_node "$spare" supply_record 3
 }
 
 # Reach the allocation sites that a fixed cluster of three nodes never uses.

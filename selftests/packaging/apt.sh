@@ -37,6 +37,7 @@ installations() { grep -c -- '^-q install .* libnl-genl-3-dev' "$tmp/calls"; }
 
 # ---- the compiler ----
 
+# shellcheck disable=SC2016 # The stub has the argument.
 stub old-cc '[ "$1" != -dumpversion ] || echo 15.1.0'
 with_old_compiler() { make -o "$tmp/old/deps-build.stamp" B="$tmp/old" CC="$tmp/bin/old-cc" "$@"; }
 mkdir "$tmp/old"
