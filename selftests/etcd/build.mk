@@ -5,15 +5,15 @@
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
 
-# Both programs share their objects. Clang 14's AddressSanitizer may fail to start in a PIE.
+# Both programs share their objects.
 $(eval $(call compile_rule,$(etcd_test)/obj, \
 	@$(CLANG) $(SAN) -gline-tables-only $$(kit_coverage) $(WARN) $$(ETCD_CFLAGS), \
 	$(etcd_gen)/etcd.pb-c.h $(test_deps)))
 $(etcd_test)/gsock-etcd: $(etcd_test_obj) $(llhttp_archive) $(archives)
-	@$(CLANG) $(SAN) -no-pie $^ -o $@ $(ETCD_LIBS)
+	@$(CLANG) $(SAN) $^ -o $@ $(ETCD_LIBS)
 $(etcd_test)/fuzz: $(filter-out %/main.o,$(etcd_test_obj)) $(etcd_test)/obj/selftests/etcd/fuzz.o \
 		$(llhttp_archive) $(archives)
-	@$(CLANG) $(SAN) -no-pie -fsanitize=fuzzer -Wl,--wrap=kit_watch $^ -o $@ $(ETCD_LIBS)
+	@$(CLANG) $(SAN) -fsanitize=fuzzer -Wl,--wrap=kit_watch $^ -o $@ $(ETCD_LIBS)
 
 # ---- the clients of other projects ----
 

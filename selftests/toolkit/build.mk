@@ -20,9 +20,9 @@ $(call kit_objects,selftests/toolkit/kv_text.c selftests/toolkit/flow_proofs.c):
 	KIT_GUIDE = $(kit_coverage) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS)
 $(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(check_deps)))
 
-# sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.
+# sim/heap.c wraps these.
 kit_wrapped := malloc calloc realloc reallocarray free strdup strndup asprintf
-KIT_SIM_LD = $(CLANG) $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS) $(SODIUM_LIBS)
+KIT_SIM_LD = $(CLANG) $(SAN) $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS) $(SODIUM_LIBS)
 kit_sim_obj := $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/main.c)
 $(B)/kit-sim: $(kit_sim_obj)
 	@$(KIT_SIM_LD) $^ -o $@
@@ -36,7 +36,7 @@ kit-mutants: $(B)/kit-sim
 		--objects '$(kit_sim_obj)' --sim $< $(MUTANTS)
 
 $(B)/kit/test_linear: $(call kit_objects,$(kit_linear_src) selftests/toolkit/linear/test_linear.c)
-	@$(CLANG) $(SAN) -no-pie $^ -o $@ -lcmocka
+	@$(CLANG) $(SAN) $^ -o $@ -lcmocka
 
 $(eval $(call compile_rule,$(B)/obj/linear,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS)))
 $(B)/bin/linearizable: $(call objects,$(B)/obj/linear,$(kit_linear_src) selftests/toolkit/linear/main.c)

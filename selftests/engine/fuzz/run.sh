@@ -15,16 +15,13 @@ dir=$1
 seconds=${2:-}
 fuzzers=${*:3}
 declare -A runs=([decode]=200000 [step]=600) max_len=([decode]=2048 [step]=1024)
-# With clang 14, AddressSanitizer may fail to start under address randomization.
-fixed_addresses=(setarch -R)
-"${fixed_addresses[@]}" true 2>/dev/null || fixed_addresses=()
 
 # fuzz FUZZER CORPUS OPTION...: run libFuzzer, and append its output to DIR/FUZZER.log.
 # The fuzzers count the engine's allocations, so LeakSanitizer is not needed. With this
 # many features, the entropic schedule would take half of the time.
 fuzz() {
 	ASAN_OPTIONS=detect_leaks=0:quarantine_size_mb=16:malloc_context_size=6 \
-		"${fixed_addresses[@]}" "$dir/fuzz_$1" "$2" "$dir/seeds/$1" "${@:3}" \
+		"$dir/fuzz_$1" "$2" "$dir/seeds/$1" "${@:3}" \
 		-max_len="${max_len[$1]}" -len_control=0 -reload=0 -detect_leaks=0 \
 		-entropic=0 -artifact_prefix="$dir/$1-" >>"$dir/$1.log" 2>&1
 }
