@@ -135,12 +135,12 @@ $(further_sets:%=deps-%): goal-packages
 
 # ---- user-space objects ----
 
-# Name a compiler that is too old, before it fails in a less obvious way.
-$(B)/compiler.stamp: | $(B)/deps-build.stamp
-	@version=$$($(CC) -dumpversion); [ "$${version%%.*}" -ge $(GCC_MIN) ] || { \
-		echo "$(CC) has version $$version, but GCC $(GCC_MIN) or later is needed. Select one with CC=," \
-			"or add GCC_MIN=12 to build with the compiler of Debian 12 or 13." >&2; exit 1; }
-	@touch $@
+# Name a compiler that is too old, before it fails in a less obvious way. Only a recipe that
+# compiles has this check, so installing a built tree needs no GCC_MIN. The version is read once.
+cc_version = $(eval cc_version := $$(shell $(CC) -dumpversion))$(cc_version)
+check_compiler = [ $(firstword $(subst ., ,$(cc_version))) -ge $(GCC_MIN) ] || { \
+	echo "$(CC) has version $(cc_version), but GCC $(GCC_MIN) or later is needed. Select one with CC=," \
+		"or add GCC_MIN=12 to build with the compiler of Debian 12 or 13." >&2; exit 1; }
 
 # $(call objects,DIR,SOURCES): the objects of SOURCES under DIR.
 objects = $(patsubst %.c,$(1)/%.o,$(2))
@@ -148,7 +148,8 @@ objects = $(patsubst %.c,$(1)/%.o,$(2))
 # $(eval $(call compile_rule,DIR,COMMAND,ORDER_ONLY)): compile any source into DIR
 # with COMMAND, and track the headers that it includes.
 define compile_rule
-$(1)/%.o: %.c | $(B)/compiler.stamp $(3)
+$(1)/%.o: %.c | $(B)/deps-build.stamp $(3)
+	@$$(check_compiler)
 	@mkdir -p $$(@D)
 	$(2) -MMD -MP -c $$< -o $$@
 -include $(shell find $(1) -name '*.d' 2>/dev/null)

@@ -40,9 +40,14 @@ installations() { grep -c -- '^-q install .* libnl-genl-3-dev' "$tmp/calls"; }
 # shellcheck disable=SC2016 # The stub has the argument.
 stub old-cc '[ "$1" != -dumpversion ] || echo 15.1.0'
 with_old_compiler() { make -o "$tmp/old/deps-build.stamp" B="$tmp/old" CC="$tmp/bin/old-cc" "$@"; }
+object=$tmp/old/obj/net/selftests/bench/payload.o
 mkdir "$tmp/old"
 check 'an old compiler is named' says 2 'version 15.1.0, but GCC 16' with_old_compiler GCC_MIN=16 lib
-check 'GCC_MIN permits it' with_old_compiler GCC_MIN=12 "$tmp/old/compiler.stamp"
+check 'GCC_MIN permits it' with_old_compiler GCC_MIN=12 "$object"
+check 'it is also named in a tree that was built before' \
+	says 2 'version 15.1.0, but GCC 16' with_old_compiler GCC_MIN=16 "$object"
+touch "$object"
+check 'it does not matter if nothing is compiled' with_old_compiler GCC_MIN=16 "$object"
 
 # ---- which goals install ----
 
