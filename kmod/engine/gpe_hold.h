@@ -30,14 +30,12 @@ struct gpe_hold_times {
  * @interrupted: the node has no lease, or the member has yet to rejoin
  * @lease_end_ns: if so, when the last lease ended
  * @recorded: the member's join is sure to survive the loss of any nodes
- * @forced: the administrator has ended the hold
  * @slack_ms: how long the others would still have waited for the member when it last
  *	rejoined as a holder; U32_MAX if it never has
  */
 struct gpe_hold_state {
 	bool interrupted;
 	bool recorded;
-	bool forced;
 	u32 slack_ms;
 	u64 lease_end_ns;
 };

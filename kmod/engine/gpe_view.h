@@ -29,7 +29,7 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
  * @count: how many may hold together; 0 if the member is no contender
  * @guard: its lock tolerance plus its stop time, in GPE_HOLD_UNIT_MS
  * @resumed: it was a lock holder when it rejoined
- * @forces: its join ends all holds of the group
+ * @forces: its join ends the group's waits for absent holders
  */
 struct gpe_hold {
 	u16 count;

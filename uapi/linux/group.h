@@ -249,7 +249,7 @@ struct group_identity {
 #define GROUP_HOLD_HELD		1	/* after bind(): the member is a holder */
 #define GROUP_HOLD_ON_CLOSE	2	/* the stop time also follows the last close() */
 #define GROUP_HOLD_KILL		4	/* SIGKILL to the caller at the end of the stop time */
-#define GROUP_HOLD_FORCE	8	/* before bind(): the join ends all holds at once */
+#define GROUP_HOLD_FORCE	8	/* before bind(): the join gives up absent holders */
 
 /* The longest times of a hold. */
 #define GROUP_HOLD_TOLERANCE_MAX_MS	10000

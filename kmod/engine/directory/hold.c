@@ -209,8 +209,11 @@ static u32 gpe_holds_resume(struct gpe_node *node, u64 name_hash,
 	return 0;
 }
 
-/* The administrator asserts that no holder of @grp acts any more. */
-static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
+/*
+ * The administrator asserts that no absent holder of @grp acts any more. A holder in the view
+ * keeps its hold: it may be the successor, if the wait ended before the command arrived.
+ */
+static void gpe_holds_force(struct gpe_node *node, const struct gpe_group *grp)
 {
 	struct gpe_holds *holds = &node->dir.holds;
 	struct gpe_absent_holder **link = &holds->first;
@@ -220,7 +223,6 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 			    gpe_guard_ns(gpe_hold_guard(gpe_max_times)),
 		.waiver = true,
 	};
-	struct gpe_local *loc;
 
 	while (*link) {
 		if ((*link)->name_hash == waiver.name_hash)
@@ -230,12 +232,6 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 	}
 	gpe_overflow_del(&holds->overflow, waiver.name_hash);
 	gpe_holds_add(node, &waiver, GPE_SHARE_ALL);
-
-	list_for_each_entry(loc, &grp->locals, group_link)
-		if (loc->hold.held)
-			loc->hold.forced = true;
-	if (grp->host)
-		gpe_local_perm_changed(&node->ctx, grp, false);
 }
 
 /* Return the coordinator's log as this node has it, or NULL. */
@@ -369,7 +365,6 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 	if (!loc->grp || loc->awaits_view)
 		state.interrupted = true;
 	state.recorded = gpe_join_is_recorded(ctx, loc);
-	state.forced = loc->hold.forced;
 	state.slack_ms = loc->hold.slack_ms;
 	return state;
 }

@@ -72,7 +72,7 @@ static bool gpe_holder_survives(struct gpe_holder *h,
 	 * Unless the cluster was still waiting for this holder when it rejoined, with
 	 * the whole stop time to spare, another may have been granted the lock.
 	 */
-	if (state->slack_ms < h->times.stop_ms || state->forced)
+	if (state->slack_ms < h->times.stop_ms)
 		return false;
 
 	if (!state->interrupted && state->recorded)
@@ -92,11 +92,6 @@ u64 gpe_holder_check(struct gpe_holder *h, struct gpe_node *node,
 	if (!h->stop_end &&
 	    (!gpe_holder_survives(h, &state, now) || !loc || ended))
 		gpe_holder_lose(h, now);
-
-	if (state.forced) {
-		h->stop_end = min(h->stop_end, now);
-		h->leave_at = min(h->leave_at, now);
-	}
 
 	/* Without a lease, a holder goes on only within its tolerance. */
 	if (state.interrupted && !h->stop_end)

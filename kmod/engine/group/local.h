@@ -46,14 +46,12 @@ struct gpe_perm_req {
  * @slack_ms: see struct gpe_hold_state
  * @held: see GPE_EV_HOLD
  * @recorded: the join was stable when the node dropped its epoch
- * @forced: see struct gpe_hold_state
  */
 struct gpe_local_hold {
 	u64 join_seq;
 	u32 slack_ms;
 	bool held;
 	bool recorded;
-	bool forced;
 };
 
 /*

@@ -105,7 +105,7 @@ missing_host() {
 	ctl 3 access add lock:idle reader user 1000 || return
 	/bin/nsenter -n/run/netns/n3 -S 1000 -G 1000 gsock lock show -w idle >reader.out 2>&1 &
 	pid[reader]=$!
-	says 71 'may be held.*--force NAME' lock 3 -n -E 0 other -- true &&
+	says 71 'may be held.*--force NAME.* switched off' lock 3 -n -E 0 other -- true &&
 		says 1 'may hold locks.*show NAME' lock 3 show &&
 		says 1 'may be held' lock 3 break other &&
 		wait_for 3 grep unknown k.out && wait_for 3 grep unknown idle.out &&
@@ -221,11 +221,14 @@ forced() {
 }
 try 'break --force ends the wait, and the holder that returns is not confirmed' forced
 
-forced_death() {
-	holder 0 2000 && kill -9 "${pid[a]}" && lock 3 break --force k && lock 2 -w 1 k -- true &&
-		exits 1 /bin/nsenter -n/run/netns/n2 -S 1000 -G 1000 gsock lock break --force mine
+# The advice to force is followed after the wait has ended, so it meets a holder that is in touch.
+forced_late() {
+	two_in_line 0 1500 && says 0 'in touch keeps the lock' lock 3 break --force k &&
+		sleep 2 && ! lost a && ! holds b &&
+		says 1 'run as root' /bin/nsenter -n/run/netns/n2 -S 1000 -G 1000 \
+			gsock lock break --force mine
 }
-try 'it also ends the stop time of a dead holder, and needs root' forced_death
+try 'it leaves the lock to a holder that is in touch, and needs root' forced_late
 
 maxima() {
 	clear && start a 2 0 30001 && wait_for 5 grep 'stop time of a lock is at most 30 s' a.out &&

@@ -90,9 +90,9 @@ static void evict(struct kit_sock *s, int reason)
 		queue_end(s, -ECONNRESET);
 }
 
-static void lose(struct kit_sock *s, uint64_t stop_us)
+static void lose(struct kit_sock *s)
 {
-	s->hold.stop_end = sim->now_us + stop_us;
+	s->hold.stop_end = sim->now_us + s->config.hold.stop_ms * MS;
 	event_at(&s->hold.timer, s->hold.stop_end + MARGIN_US, on_timer, s);
 	evict(s, GROUP_REASON_EVICTED);
 }
@@ -125,7 +125,7 @@ static void update_holder(struct kit_sock *s)
 
 	if (s->closed || s->error ||
 	    (hold->outage_end && sim->now_us >= hold->outage_end))
-		lose(s, times->stop_ms * MS);
+		lose(s);
 	else if (hold->outage_end)
 		event_at(&hold->timer, hold->outage_end, on_timer, s);
 }
@@ -218,8 +218,6 @@ static void force(struct group *g)
 	g->forced_at = sim->now_us;
 	FOREACH_HOLD(s, g) {
 		s->hold.absent_until = 0;
-		if (is_held(s) && is_member(s))
-			lose(s, 0);
 	}
 }
 
@@ -245,7 +243,7 @@ void hold_joined(struct kit_sock *s)
 	/* The quorum confirms the hold only if it is still waiting for the holder. */
 	s->peer->identity.hold_flags = GROUP_HOLD_HELD;
 	if (hold->absent_until < sim->now_us + stop_us)
-		lose(s, stop_us);
+		lose(s);
 	hold->absent_until = 0;
 }
 

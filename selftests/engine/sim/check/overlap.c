@@ -5,9 +5,10 @@
  * even if its node is paused or its process has died. Only a release, or the crash of the
  * node, ends the use earlier.
  *
- * The one exception is a forced break, by which the administrator asserts that the holders
- * have stopped. It covers those whose grant precedes it in the directory log. Until its
- * place in the log is known, it covers all holders of its lock.
+ * The one exception is a forced break, by which the administrator asserts that the absent
+ * holders have stopped. It covers those whose grant precedes it in the directory log, and that
+ * have not stayed in the view. Until its place in the log is known, it covers all holders of
+ * its lock.
  */
 #include "holder/holder.h"
 
@@ -42,10 +43,41 @@ void overlap_granted(struct lock_sock *s)
 	s->claim.granted = position_of(s);
 }
 
-void overlap_join_ended(struct lock_sock *s)
+/* Return whether @s is in @view, and has not rejoined as a holder. */
+static bool has_stayed_in(const struct gpe_view *view,
+			  const struct lock_sock *s)
+{
+	const struct gpe_member *m;
+
+	for (m = view->m; m < view->m + view->n; m++)
+		if (gpe_is_self(s->node->host.engine, &m->addr) &&
+		    m->addr.port == s->base.port)
+			return m->ident && !m->ident->hold.resumed;
+	return false;
+}
+
+/* Keep a forced break at the place @at from covering the holders in its @view. */
+static void spare_present_holders(const struct gpe_view *view,
+				  struct log_position at)
+{
+	struct lock_sock *s;
+	struct sim_node *n;
+
+	for (n = S.node; n < S.node + S.n_nodes; n++)
+		for_each_lock_sock(s, n)
+			if (s->claim.until > S.now &&
+			    precedes(s->claim.granted, at) &&
+			    has_stayed_in(view, s))
+				s->claim.granted = at;
+}
+
+void overlap_join_ended(struct lock_sock *s, const struct gpe_view *view)
 {
 	if (!s->claim.forcing)
 		return;
+
+	if (view)
+		spare_present_holders(view, position_of(s));
 
 	s->claim.forcing = false;
 	if (s->joined)

@@ -109,7 +109,7 @@ void overlap_reset(void);
 void overlap_granted(struct lock_sock *s);
 /* The holder @s uses the resource from now until its node's clock reads @deadline. */
 void overlap_use(struct lock_sock *s, u64 deadline);
-/* The join of @s, which may be a forced break, is complete or has failed. */
-void overlap_join_ended(struct lock_sock *s);
+/* The join of @s, which may be a forced break, has ended with @view, or failed with NULL. */
+void overlap_join_ended(struct lock_sock *s, const struct gpe_view *view);
 
 #endif /* SIM_HOLDER_H */

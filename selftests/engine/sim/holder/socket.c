@@ -175,7 +175,7 @@ static void receive_view(struct lock_sock *s, const struct gpe_view *view)
 		set_timer(s, 0);
 	}
 	s->joined = true;
-	overlap_join_ended(s);
+	overlap_join_ended(s, view);
 
 	if (!s->opt.count || s->holder.turn ||
 	    m >= view->m + gpe_hold_front(view))
@@ -234,7 +234,7 @@ bool locks_gone(struct sim_node *n, const struct host_sock *base)
 		return false;
 
 	lock_sock_trace(s, "is gone");
-	overlap_join_ended(s);
+	overlap_join_ended(s, NULL);
 	update(s);
 	return true;
 }
@@ -377,7 +377,7 @@ void locks_crash(struct sim_node *n)
 	struct lock_sock *s;
 
 	for_each_lock_sock(s, n) {
-		overlap_join_ended(s);
+		overlap_join_ended(s, NULL);
 		reset(s, n);
 	}
 }

@@ -171,8 +171,6 @@
 	  "the barrier does not wait for a refused holder")                    \
 	X(FORCE_REPEATED, "Force", "overlap",                                  \
 	  "a rejoin repeats a forced break")                                   \
-	X(FORCE_SPARES_HOLDER, "Force", "lock-progress",                       \
-	  "a forced break does not end the hold of a member")                  \
 	X(FORCE_KEEPS_RECORDS, "Force", "lock-progress",                       \
 	  "a forced break deletes no records")                                 \
 	X(FORCE_NO_WAIVER, "Force", "lock-progress",                           \

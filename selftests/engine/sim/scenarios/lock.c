@@ -406,10 +406,7 @@ static void forced(void)
 	struct lock_sock *absent;
 
 	form();
-	acquire(1, patient);
-	request(2, force);
 	absent = acquire(0, patient);
-
 	exclude(0);
 	request(2, force);
 	acquire(1, patient);
@@ -423,18 +420,38 @@ static void forced(void)
 	acquire(0, usual);
 }
 
-static void force_rejoins(void)
+/* The administrator comes too late: the wait is over, and the lock has a new holder. */
+static void forced_late(void)
 {
 	struct lock_sock *holder;
 
 	form();
+	acquire(0, patient);
+	exclude(0);
+	holder = request(1, patient);
+	expect_grant(holder, LONG_MS);
+
+	request(2, usual);
+	request(2, force);
+	expect_kept(holder, PROMPT_MS);
+}
+
+/* The socket of an earlier force rejoins while the others wait for an absent holder. */
+static void force_rejoins(void)
+{
+	struct lock_sock *waiter;
+
+	form();
 	lock_program_start(&S.node[0], 0, force)->program.stopped = true;
 	run_ms(200);
-	holder = acquire(1, patient);
-	request(2, usual);
+	acquire(1, longest);
+	waiter = request(2, usual);
+
 	exclude(0);
-	readmit(0);
-	expect_kept(holder, PROMPT_MS);
+	split(bit(0), false);
+	split(bit(1), true);
+	expect_view(all() & ~bit(1), REUNION_MS, "the node should return");
+	expect_grant(waiter, LONGEST_MS);
 	crash(bit(0));
 }
 
@@ -512,9 +529,10 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	  forgotten },
 	{ "lock-stop-time", "a holder is evicted, and the next one dies", 3, 5,
 	  stop_time },
-	{ "lock-forced",
-	  "a present, an absent and an unknown holder are broken", 3, 5,
+	{ "lock-forced", "an absent and an unknown holder are broken", 3, 5,
 	  forced },
+	{ "lock-forced-late", "a force finds a holder that is present", 3, 5,
+	  forced_late },
 	{ "lock-force-rejoins", "the socket of a forced break rejoins", 3, 5,
 	  force_rejoins },
 	{ "lock-lost-waiters", "one waiter is cut off, and one is stopped", 3,

@@ -27,7 +27,6 @@ static const struct {
 	{ "UNKNOWN_IGNORED", "lock-new-cluster" },
 	{ "REFUSED_NOT_AWAITED", "lock-forgotten" },
 	{ "FORCE_REPEATED", "lock-force-rejoins" },
-	{ "FORCE_SPARES_HOLDER", "lock-forced" },
 	{ "FORCE_KEEPS_RECORDS", "lock-forced" },
 	{ "FORCE_NO_WAIVER", "lock-forced" },
 	{ "ONE_HOLDER_MORE", "lock-counts" },

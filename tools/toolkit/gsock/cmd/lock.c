@@ -175,13 +175,15 @@ static int lock_break(struct cmd *cmd)
 			return cmd_error(
 				cmd, EXIT_REFUSED,
 				"there is no quorum; see 'gsockctl status'");
-		cmd_error(
-			cmd,
-			0, "waiting for the holder to stop; --force ends the wait");
+		cmd_error(cmd, 0, "waiting for the holder to stop");
 	}
-	if (force && !gsock_lock_state(lock))
-		return EXIT_OK;
-	return print_first_result(cmd, lock, true);
+	if (!force || gsock_lock_state(lock))
+		return print_first_result(cmd, lock, true);
+
+	if (!cmd->json)
+		puts("absent holders are given up; "
+		     "a holder that is in touch keeps the lock");
+	return EXIT_OK;
 }
 
 static const struct opt show_opts[] = {
@@ -190,7 +192,7 @@ static const struct opt show_opts[] = {
 
 static const struct opt break_opts[] = {
 	{ "force", 'f', NULL,
-	  "the holders have stopped: let nobody wait for them" },
+	  "evict nobody, but give up holders whose hosts are off" },
 	{}
 };
 

@@ -145,15 +145,15 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
 		     struct gsock_lock **lock);
 
 /**
- * gsock_lock_force() - break a lock, and let nobody wait for its former holders
+ * gsock_lock_force() - let nobody wait for the holders of a lock that are out of touch
  * @loop: the loop
  * @name: the lock
  * @changed: runs when gsock_lock_state() has changed; may be NULL
  * @arg: the argument of @changed
  * @lock: receives the operation, which the caller frees
  *
- * The caller asserts that no holder uses the resource any more, on any node. The queue of
- * the operation stays empty.
+ * The caller asserts that all hosts that went missing are still switched off. Holders that are
+ * in touch keep the lock. The queue of the operation stays empty.
  *
  * Return: as gsock_lock_break(); -EPERM without CAP_NET_ADMIN.
  */

@@ -15,6 +15,14 @@
 /* A fencing token is a view id in hexadecimal. */
 #define LOCK_TOKEN_LEN 32
 
+/*
+ * The remedy for a holder that is, or may be, on an absent host. A host that has returned must
+ * not meet its condition, because a holder that could not rejoin may still be stopping there.
+ */
+#define LOCK_FORCE_ADVICE                                                 \
+	"wait, or run 'gsock lock break --force NAME' if all hosts that " \
+	"went missing are still switched off, and not just out of reach"
+
 /**
  * struct lock_slot - a place in the queue of one lock
  * @lock: the object that has this slot
@@ -72,7 +80,7 @@ struct gsock_lock {
 	void (*changed)(void *arg);
 	void *arg;
 	int state;
-	char error[384];
+	char error[512];
 	bool no_wait;
 	bool granted;
 	bool unknown;

@@ -89,16 +89,15 @@ static int describe(struct gsock_lock *lock, const struct lock_slot *slot,
 	case ABSENT_HOLDER:
 		snprintf(lock->error, sizeof(lock->error),
 			 "%s is held by process %u on node %s, which is out of "
-			 "touch and must have stopped in %u s; if that host is "
-			 "down, 'gsock lock break --force NAME' ends the wait",
-			 slot->group, status->pid, node, seconds);
+			 "touch and must have stopped in %u s; %s",
+			 slot->group, status->pid, node, seconds,
+			 LOCK_FORCE_ADVICE);
 		return -EAGAIN;
 	case UNKNOWN_HOLDER:
 		snprintf(lock->error, sizeof(lock->error),
 			 "%s may be held for another %u s on a host that is "
-			 "absent; start that host or, if it is down, end the "
-			 "wait with 'gsock lock break --force NAME'",
-			 slot->group, seconds);
+			 "absent; %s",
+			 slot->group, seconds, LOCK_FORCE_ADVICE);
 		/* This is no conflict: there may be no holder to do the caller's work. */
 		return -ETIMEDOUT;
 	default:

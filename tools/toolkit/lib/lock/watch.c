@@ -134,11 +134,9 @@ static int read_queue(struct lock_slot *slot,
 
 static int fail_unknown(const struct lock_slot *slot, int err)
 {
-	return kit_fail(
-		slot->lock->loop, err,
-		"%s may be held on a host that is absent; start that "
-		"host or, if it is down, run 'gsock lock break --force NAME'",
-		slot->group);
+	return kit_fail(slot->lock->loop, err,
+			"%s may be held on a host that is absent; %s",
+			slot->group, LOCK_FORCE_ADVICE);
 }
 
 static void watch_report(void *arg, int state)
@@ -388,10 +386,10 @@ static int choose_victims(struct lock_slot *slot,
 	if (slot->status.absent)
 		return kit_fail(lock->loop, -EBUSY,
 				"a holder of %s is out of touch, and must have "
-				"stopped in %u s; if its host is down, add "
-				"--force",
+				"stopped in %u s; %s",
 				slot->group,
-				(slot->status.wait_ms + 999) / 1000);
+				(slot->status.wait_ms + 999) / 1000,
+				LOCK_FORCE_ADVICE);
 	return 0;
 }
 
@@ -506,7 +504,7 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
 	return 0;
 }
 
-/* The join has ended all holds on all nodes, so there is nothing left to do (L7). */
+/* The join has ended the waits on all nodes, so there is nothing left to do (L7). */
 static void force_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
