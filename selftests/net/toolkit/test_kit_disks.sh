@@ -52,6 +52,8 @@ earlier_disk_returns() {
 check 'the first disk returns, and the store does not serve the old value' earlier_disk_returns
 check 'status names the missing disks, and the command to force' \
 	gives 1 "start r1 with disk [0-9a-f]{16}, r2 with disk $second_disk.*store force conf r3" status
+check 'it warns against starting a host that was given up' \
+	gives 1 "but no host that 'gsockctl cluster force'" status
 check 'it shows the first disk as a spare' \
 	gives 1 "r2 +voter +missing +- +- +$second_disk.*r2 +spare +waiting .* $first_disk" status
 

@@ -390,10 +390,10 @@ void status_explain_store(const struct rsm *r, char reason[REASON_MAX])
 		name_missing_disks(r, roster, reason);
 		text_append(
 			reason,
-			" (if they run, see 'gsockctl status'). Only if those "
-			"disks are gone, and at the risk of losing "
-			"acknowledged "
-			"writes, run 'gsock store force %s %s'",
+			" (if they run, see 'gsockctl status'), but no host "
+			"that 'gsockctl cluster force' has given up. Only if "
+			"those disks are gone, and at the risk of losing "
+			"acknowledged writes, run 'gsock store force %s %s'",
 			r->store, best->name);
 	} else if (best && wait_all && ready < voters) {
 		text_append(reason,
