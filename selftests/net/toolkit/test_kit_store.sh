@@ -161,6 +161,8 @@ sole_replica() {
 check 'status warns if the quorum depends on hosts without a replica' sole_replica
 check 'it does not advise to give up votes that would still be expected' \
 	no shows '0 votes' store status conf
+check 'gsock status does not count the spare' \
+	shows '1 of 1 replicas serve' nsenter -n/run/netns/n1 gsock status
 kill_bg a1 d3
 check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
 

@@ -473,11 +473,12 @@ static void judge_store(struct report *r, struct json_object *part,
 	for (i = 0; (replica = element(replicas, i)); i++) {
 		const char *fault = replica_fault(replica);
 
-		/* A replica with a missing disk has a second row. */
-		if (!field_is(replica, "state", "missing"))
+		/* A spare does not vote, so it does not help to survive a failure. */
+		if (!field_is(replica, "spare", "true")) {
 			total++;
-		if (field_is(replica, "state", "serving"))
-			serving++;
+			if (field_is(replica, "state", "serving"))
+				serving++;
+		}
 		if (fault)
 			add_problem(
 				r, part, DEGRADED,
