@@ -416,7 +416,7 @@ static void print_absent(const char *store, struct json_object *list)
 		replica = json_object_array_get_idx(list, i);
 		if (!strcmp(field(replica, "state"), "absent"))
 			printf("%s is absent, so fewer failures are tolerated: "
-			       "see 'gsockctl why HOST', and on that host "
+			       "see 'gsockctl status', and on that host "
 			       "'journalctl -u gsock-store@%s'\n",
 			       field(replica, "name"), store);
 	}
@@ -427,7 +427,7 @@ static void print_quorum_warning(struct json_object *status)
 	if (!strcmp(field(status, "needs_other_hosts"), "true"))
 		puts("hosts without a replica can take the cluster's quorum "
 		     "away from a majority of the replicas: add replicas on "
-		     "them; see gsock-store(1)");
+		     "them with 'gsock store add'");
 }
 
 /* Say why @replica is slow, and by how much. */
