@@ -39,9 +39,10 @@ static struct walk {
 static void observe(long long n, int64_t revision, long long position,
 		    long long attempt)
 {
-	struct step *step = &walk->step[n];
+	struct step *step;
 
 	SIM_CHECK(n > 0 && n <= walk->started);
+	step = &walk->step[n];
 	if (!step->revision)
 		*step = (struct step){ revision, position, attempt, sim_ms() };
 	if (step->attempt != attempt)
@@ -159,6 +160,7 @@ static long long walk_end(void)
 	SIM_CHECK(!KVT(c, GET("count")).error);
 	sim_run(6000);
 	steps = KVT(c, GET("count")).item[0].number;
+	SIM_CHECK(steps >= 0);
 	w = watcher(0);
 	SIM_AWAIT(w->steps >= steps, 30000);
 	SIM_CHECK(!walk->step[(w->error ? steps : w->steps) + 1].revision);
