@@ -1107,6 +1107,17 @@ static bool gpe_credit_request_send(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	return true;
 }
 
+/*
+ * Scan the requests again by the time @due. That follows from the peer's response time, which
+ * may fall meanwhile, for example after a round trip that has spanned a pause of this host.
+ */
+static void gpe_credit_scan_by(struct gpe_ctx *ctx, u64 due)
+{
+	u64 latest = ctx->now + GPE_CREDIT_REQUEST_MAX_NS;
+
+	ctx->credit.request_ns = min3(ctx->credit.request_ns, due, latest);
+}
+
 /* Queue the requests that are due, and note when the first of the others is. */
 static void gpe_credit_request_scan(struct gpe_ctx *ctx)
 {
@@ -1131,7 +1142,7 @@ static void gpe_credit_request_scan(struct gpe_ctx *ctx)
 				continue;
 			}
 		}
-		state->request_ns = min(state->request_ns, due);
+		gpe_credit_scan_by(ctx, due);
 	}
 }
 
@@ -1159,8 +1170,7 @@ static bool gpe_credit_request_output(struct gpe_ctx *ctx,
 		}
 
 		list_move_tail(&cr->request_link, &state->requests);
-		state->request_ns =
-			min(state->request_ns, gpe_credit_request_due(ctx, cr));
+		gpe_credit_scan_by(ctx, gpe_credit_request_due(ctx, cr));
 	}
 
 	if (!list_empty(queue))

@@ -586,11 +586,35 @@ static void gpe_credit_request_now__first_repetitions_are_prompt(void **state)
 
 	(void)state;
 	open_three(net, 50000);
+	requests_lost = 0;
 	net->filter = lose_requests;
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 40000, 1), -EAGAIN);
 
 	u_run(net, 3 * GPE_CREDIT_REQUEST_NS + U_MS);
 	assert_in_range(requests_lost, 4, 5);
+	u_free(net);
+}
+
+/* A round trip that spans a pause of the host raises the response time for a moment. */
+static void gpe_credit_scan_by__follows_the_response_time(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_epoch_node *peers = net->node[1].host.engine->ctx.ep.nodes;
+	u32 i;
+
+	(void)state;
+	open_three(net, 50000);
+	for (i = 0; i < 3; i++)
+		peers[i].wait_ns = 10000 * U_MS;
+	net->filter = lose_requests;
+	assert_int_equal(u_send(net, s[1], GPE_FIFO, 40000, 1), -EAGAIN);
+	u_run(net, U_MS);
+
+	for (i = 0; i < 3; i++)
+		peers[i].wait_ns = GPE_CREDIT_REQUEST_NS;
+	net->filter = NULL;
+	u_run(net, 2 * GPE_CREDIT_REQUEST_MAX_NS);
+	assert_int_equal(u_send(net, s[1], GPE_FIFO, 40000, 1), 0);
 	u_free(net);
 }
 
@@ -723,6 +747,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			gpe_credit_request_now__first_repetitions_are_prompt),
+		cmocka_unit_test(gpe_credit_scan_by__follows_the_response_time),
 		cmocka_unit_test(gpe_grant_set_idle__is_announced),
 		cmocka_unit_test(gpe_local_free__withdraws_idle_balance),
 		cmocka_unit_test(gpe_submit__empty_decline_needs_no_credit),
