@@ -17,7 +17,7 @@
 #include <linux/slab.h>
 #include "admin/bearer.h"
 #include "admin/faultlog.h"
-#include "admin/netlink.h"
+#include "admin/netlink_notify.h"
 #include "admin/peer.h"
 #include "admin/sysfs.h"
 #include "core/container.h"
