@@ -403,6 +403,28 @@ SIM_SCENARIO(gossip, loss)
 	AWAIT(all(result_right), 2 * EPOCH);
 }
 
+/* A member begins an epoch while its partner is still in the last, which has a lower ticket. */
+SIM_SCENARIO(gossip, late_partner)
+{
+	struct gossip_aggregate *early, *late;
+	int elapsed_ms = 0;
+
+	begin_converged(2);
+	run_until_left(2);
+	early = &w->member[0].m->aggregate;
+	late = &w->member[1].m->aggregate;
+	early->ticket = 1;
+	late->ticket = 1;
+
+	/* The partner's deadline stays ahead for two rounds of the new epoch. */
+	while (elapsed_ms < 2 * ROUND_MS || early->exchange) {
+		late->deadline = kit_now(late->g->loop) + ROUND_MS;
+		sim_run(1);
+		elapsed_ms += early->ticket != 1;
+	}
+	SIM_CHECK(early->mass.marker == 1 && early->mass.weight == 1);
+}
+
 /* A joiner does not disturb an epoch that is about to end. */
 SIM_SCENARIO(gossip, late_join)
 {

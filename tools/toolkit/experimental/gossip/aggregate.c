@@ -429,8 +429,12 @@ static void receive_share(struct gossip_aggregate *a, int type,
 		return;
 	a->exchange = 0;
 	kit_timer_stop(a->g->loop, &a->repeat);
+
+	/* A partner in another epoch has not taken the share, so it returns (G4). */
 	if (meet(a, msg.ticket, msg.left_ms))
 		add(&a->mass, &msg.share);
+	else
+		add(&a->mass, &a->sent);
 }
 
 /* A member without a result stays silent, and the reader asks another. */
