@@ -265,6 +265,32 @@ SIM_SCENARIO(majority, hung_server)
 	SIM_CHECK(!memory_put(memory_client(1), "x", 1));
 }
 
+/* The only replica hangs until it is evicted as a slow consumer. It still has the registers. */
+SIM_SCENARIO(majority, evicted_replica)
+{
+	struct memory_user *client, *replica, *spare;
+
+	begin(3, 2, 1);
+	replica = survivor(&state_of(server(0))->config.cur);
+	spare = server(replica == server(0));
+	client = memory_client(2);
+	SIM_CHECK(!memory_put(client, "x", 7));
+
+	/* Each joiner makes all servers say hello. The first hellos fill the queue. */
+	sim->rcvbuf = 1;
+	sim_pause(replica->proc);
+	memory_serve(2);
+	sim_run(500);
+	memory_serve(2);
+	SIM_AWAIT(state_of(spare)->npeers == 4, SETTLE_MS);
+	SIM_AWAIT(state_of(spare)->npeers == 3, SETTLE_MS);
+
+	sim_resume(replica->proc);
+	memory->timeout_ms = SETTLE_MS;
+	SIM_CHECK(memory_get(client, "x") == 7);
+	SIM_AWAIT(stable(1) && state_of(spare)->npeers == 4, SETTLE_MS);
+}
+
 /* Restarted processes are empty, and do not count for the replicas that they were. */
 SIM_SCENARIO(majority, lost_quorum)
 {

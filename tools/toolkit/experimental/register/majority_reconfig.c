@@ -563,6 +563,15 @@ static void on_event(void *arg, const struct group_event *ev)
 	m->suspended = ev->type == GROUP_EV_SUSPENDED;
 }
 
+/* A server that has hung until its eviction still has its registers, which may be the last (Q5). */
+static void on_closed(void *arg, int err)
+{
+	if (err == -ECONNRESET)
+		register_rejoin(arg);
+	else
+		register_closed(arg, err);
+}
+
 static void tick(struct kit_timer *timer)
 {
 	struct majority *m = container_of(timer, struct majority, tick);
@@ -666,7 +675,7 @@ static void majority_describe(struct gsock_register *r,
 static const struct kit_sock_ops ordered_ops = { .view = on_view,
 						 .event = on_event,
 						 .message = on_message,
-						 .closed = register_closed };
+						 .closed = on_closed };
 
 const struct register_quorums majority_quorums = {
 	.name = "majority",

@@ -215,6 +215,13 @@ static void open_ordered(struct gsock_register *r)
 		register_closed(r, err);
 }
 
+void register_rejoin(struct gsock_register *r)
+{
+	kit_close(r->ordered);
+	r->ordered = NULL;
+	open_ordered(r);
+}
+
 static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {

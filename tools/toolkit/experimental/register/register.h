@@ -215,7 +215,7 @@ struct register_info {
  *	client has any server carry out each phase for it.
  * @resend_ms: the initial gsock_register.resend_ms
  * @ordered: if not NULL, servers also join an ordinary group with these callbacks, whose
- *	argument is the handle. Use register_closed() for kit_sock_ops.closed. That join
+ *	argument is the handle. kit_sock_ops.closed must end the handle or rejoin. That join
  *	begins after the first view of the datagram group.
  * @start: prepare a server, before its sockets open. Return 0 or kit_fail().
  * @stop: stop the timers of a server, and free its memory; also runs if @start has
@@ -321,5 +321,7 @@ void register_describe(struct gsock_register *r, struct register_info *info);
  * closes the sockets, and runs register_quorums.stop. The operations fail in a later step.
  */
 void register_closed(void *arg, int err);
+/* Join the ordinary group again, after kit_sock_ops.closed. If that fails, the handle ends. */
+void register_rejoin(struct gsock_register *r);
 
 #endif /* KIT_REGISTER_H */
