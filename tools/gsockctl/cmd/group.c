@@ -1,25 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl group, gsockctl member, gsockctl counters */
+/* gsockctl group */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 #include "cmd/group.h"
 #include "args.h"
 #include "names.h"
 #include "print.h"
+#include "request.h"
 #include "wait.h"
 
-/* Time to wait for the cluster to accept a client, or its request. */
-#define REQUEST_TIMEOUT_SECONDS 10
-/* The pause between two attempts of a request by netlink, which can be lost. */
-#define REPEAT_MS 20
-/* Likewise while a member stops; each attempt is an entry in the cluster's log. */
-#define EVICT_REPEAT_MS 100
 /* A field of struct group_owner that is not to be changed. */
 #define UNCHANGED UINT32_MAX
 
@@ -141,13 +131,6 @@ static void show_group_with_properties(const struct gsock_rec *group)
 	recs_details(group, property_fields);
 }
 
-static int check_group_name(const struct cmd *cmd, const char *name)
-{
-	const char *bad = parse_group(name);
-
-	return bad ? usage_error(cmd, "'%s' %s", name, bad) : 0;
-}
-
 static int get_groups(struct gsock_ctx *ctx, const struct cmd *cmd,
 		      struct gsock_rec **recs)
 {
@@ -224,89 +207,6 @@ static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 	return 0;
 }
 
-static int connect_as(const char *name, int type)
-{
-	const struct timeval timeout = { .tv_sec = REQUEST_TIMEOUT_SECONDS };
-	int fd, ret;
-
-	fd = gsock_open(type);
-	if (fd < 0)
-		return fd;
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
-
-	ret = gsock_connect(fd, name);
-	if (ret) {
-		close(fd);
-		return ret;
-	}
-	return fd;
-}
-
-/* Return a client socket of the group, which appears in no view, or -errno. */
-static int connect_client(const char *name)
-{
-	int fd = connect_as(name, SOCK_SEQPACKET);
-
-	/* A group with only best-effort delivery refuses that type. */
-	return fd == -EPROTOTYPE ? connect_as(name, SOCK_DGRAM) : fd;
-}
-
-/* Report the result of a request from a client socket. @denied describes -EPERM. */
-static int report_change(const struct cmd *cmd, const char *name, int ret,
-			 const char *denied)
-{
-	switch (ret) {
-	case 0:
-		return 0;
-	case -ECONNREFUSED:
-	case -ENOENT:
-		usage_error(cmd, "there is no group '%s'", name);
-		break;
-	case -EACCES:
-		return access_error(cmd, name);
-	case -EADDRINUSE:
-	case -EPERM:
-		usage_error(cmd, "'%s'%s", name, denied);
-		break;
-	case -EHOSTUNREACH:
-		usage_error(cmd, "that member has already left '%s'", name);
-		break;
-	case -EAGAIN:
-	case -EINPROGRESS:
-	case -EALREADY:
-	case -ETIMEDOUT:
-		usage_error(cmd,
-			    "no reply within %d seconds: see gsockctl status",
-			    REQUEST_TIMEOUT_SECONDS);
-		break;
-	default:
-		errno_error(cmd, ret);
-	}
-	return EXIT_REFUSED;
-}
-
-/*
- * Call @attempt until it no longer returns -EAGAIN, and return its result. Root changes a
- * group by netlink, since other users could take all places for clients.
- */
-static int repeat(int (*attempt)(struct gsock_ctx *ctx, const char *name,
-				 void *arg),
-		  const char *name, void *arg)
-{
-	int tries = REQUEST_TIMEOUT_SECONDS * 1000 / REPEAT_MS;
-	struct gsock_ctx *ctx;
-	int ret;
-
-	ret = gsock_ctx_new(&ctx);
-	if (ret)
-		return ret;
-
-	while ((ret = attempt(ctx, name, arg)) == -EAGAIN && tries--)
-		wait_ms(-1, REPEAT_MS);
-	gsock_ctx_free(ctx);
-	return ret;
-}
-
 static bool attr_matches(const struct gsock_rec *group, int attr, uint32_t to)
 {
 	return to == UNCHANGED || gsock_rec_num(group, attr) == to;
@@ -350,7 +250,7 @@ static int set_owner(const char *name, const struct group_owner *to)
 	struct owner_change change = { .to = to };
 	int fd, ret;
 
-	ret = repeat(try_set_owner, name, &change);
+	ret = repeat_request(try_set_owner, name, &change);
 	if (ret != -EPERM)
 		return ret;
 
@@ -537,256 +437,4 @@ int group_del(struct cmd *cmd)
 	ret = report_deletion(cmd, &del, delete_group(&del));
 	gsock_ctx_free(del.ctx);
 	return ret;
-}
-
-/* ---- members ---- */
-
-static const struct field member_fields[] = {
-	{ "rank", GSOCK_A_MEMBER_RANK, FIELD_NUM },
-	{ "node", GSOCK_A_MEMBER_NODE, FIELD_NUM },
-	{ "host", GSOCK_A_MEMBER_HOST, FIELD_STR },
-	{ "port", GSOCK_A_MEMBER_PORT, FIELD_NUM },
-	{ "process", GSOCK_A_MEMBER_PID, FIELD_NUM },
-	{ "user", GSOCK_A_MEMBER_UID, FIELD_NUM },
-	{ "group", GSOCK_A_MEMBER_GID, FIELD_NUM },
-	{ "label", GSOCK_A_MEMBER_LABEL, FIELD_STR },
-	{ "client", GSOCK_A_MEMBER_CLIENT, FIELD_BOOL },
-	{ "replica", GSOCK_A_MEMBER_REPLICA, FIELD_REPLICA },
-	{ "donor", GSOCK_A_MEMBER_DONOR, FIELD_BOOL },
-	{ "incarnation", GSOCK_A_MEMBER_INC, FIELD_ID },
-	{ "local", GSOCK_A_MEMBER_LOCAL, FIELD_BOOL },
-	{}
-};
-
-/* Add the cell that says whether a replica has the state. */
-static void show_replica(struct table *t, const struct gsock_rec *member)
-{
-	uint64_t state = gsock_rec_num(member, GSOCK_A_MEMBER_REPLICA);
-
-	table_cell(t, "%s%s", state ? replica_state_name(state) : "",
-		   gsock_rec_num(member, GSOCK_A_MEMBER_DONOR) ? " donor" : "");
-}
-
-static void show_member(struct table *t, const struct gsock_rec *member)
-{
-	bool local = gsock_rec_num(member, GSOCK_A_MEMBER_LOCAL);
-
-	if (gsock_rec_num(member, GSOCK_A_MEMBER_CLIENT))
-		table_cell(t, "client");
-	else
-		table_attr(t, member, GSOCK_A_MEMBER_RANK);
-	table_attr(t, member, GSOCK_A_MEMBER_NODE);
-	table_cell(t, "%s", host_text(member, GSOCK_A_MEMBER_HOST));
-	table_attr(t, member, GSOCK_A_MEMBER_PORT);
-	table_attr(t, member, GSOCK_A_MEMBER_PID);
-	table_attr(t, member, GSOCK_A_MEMBER_UID);
-	table_cell(t, "%s", gsock_rec_str(member, GSOCK_A_MEMBER_LABEL));
-	show_replica(t, member);
-	table_cell(t, "%s", local ? "* this node" : "");
-}
-
-static void show_members(const struct gsock_rec *rec)
-{
-	static const char *const headers[] = {
-		"RANK", "NODE",	 "HOST",  "PORT", "PROCESS",
-		"USER", "LABEL", "STATE", "",
-	};
-	struct table *t;
-
-	if (!rec)
-		return;
-
-	t = table_with_headers(headers, ARRAY_SIZE(headers));
-	for (; rec; rec = gsock_rec_next(rec))
-		show_member(t, rec);
-	table_print(t);
-}
-
-static int get_members(struct gsock_ctx *ctx, const struct cmd *cmd,
-		       struct gsock_rec **recs)
-{
-	int ret = gsock_member_scan(ctx, cmd->argv[0], recs);
-
-	if (ret <= 0)
-		return ret;
-
-	fputs("gsockctl: note: the group keeps changing, so the list can lack "
-	      "or repeat a few members\n",
-	      stderr);
-	return 0;
-}
-
-static void print_members(const struct cmd *cmd, const struct gsock_rec *recs)
-{
-	if (cmd->json)
-		json_show(recs_json(recs, member_fields));
-	else if (cmd->details)
-		recs_details(recs, member_fields);
-	else
-		show_members(recs);
-}
-
-int member_show(struct cmd *cmd)
-{
-	int ret;
-
-	ret = check_group_name(cmd, cmd->argv[0]);
-	if (ret)
-		return ret;
-	return show_records(cmd, get_members, print_members);
-}
-
-/* Return true if @text names @member in one of the forms of names.h. */
-static bool member_matches(const struct gsock_rec *member, const char *text)
-{
-	const char *label = gsock_rec_str(member, GSOCK_A_MEMBER_LABEL);
-	const char *host = gsock_rec_str(member, GSOCK_A_MEMBER_HOST);
-	unsigned int node = gsock_rec_num(member, GSOCK_A_MEMBER_NODE);
-	unsigned int port = gsock_rec_num(member, GSOCK_A_MEMBER_PORT);
-	char forms[3][NAME_TEXT_MAX];
-	size_t len = strlen(label);
-
-	/* The label is optional. */
-	if (len && !strncmp(text, label, len) && text[len] == '@')
-		text += len + 1;
-
-	snprintf(forms[0], NAME_TEXT_MAX, "%u/%u", node, port);
-	snprintf(forms[1], NAME_TEXT_MAX, "%s/%u", host, port);
-	snprintf(forms[2], NAME_TEXT_MAX, "%s#%u/%u", host, node, port);
-	return !strcmp(text, forms[0]) || !strcmp(text, forms[1]) ||
-	       !strcmp(text, forms[2]);
-}
-
-/* Return the number of @members that @text names, and put the last of them in @found. */
-static int match_members(const struct gsock_rec *members, const char *text,
-			 struct group_member *found)
-{
-	const struct gsock_rec *rec;
-	int matches = 0;
-
-	for (rec = members; rec; rec = gsock_rec_next(rec)) {
-		if (!member_matches(rec, text))
-			continue;
-		found->node = gsock_rec_num(rec, GSOCK_A_MEMBER_NODE);
-		found->port = gsock_rec_num(rec, GSOCK_A_MEMBER_PORT);
-		found->inc = gsock_rec_num(rec, GSOCK_A_MEMBER_INC);
-		matches++;
-	}
-	return matches;
-}
-
-/* Find the member that the arguments name. Return 0, or an exit status. */
-static int find_member(const struct cmd *cmd, struct group_member *found)
-{
-	struct gsock_rec *members = NULL;
-	struct gsock_ctx *ctx;
-	int matches, ret;
-
-	ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-
-	ret = get_members(ctx, cmd, &members);
-	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
-	matches = match_members(members, cmd->argv[1], found);
-	gsock_rec_free(members);
-	gsock_ctx_free(ctx);
-	if (ret || matches == 1)
-		return ret;
-
-	usage_error(cmd, "'%s' names %s member: use NODE/PORT from member show",
-		    cmd->argv[1], matches ? "more than one" : "no");
-	return EXIT_REFUSED;
-}
-
-/* Return 0 once the member @arg has left. */
-static int try_evict(struct gsock_ctx *ctx, const char *name, void *arg)
-{
-	int ret = gsock_member_evict(ctx, name, arg);
-
-	if (ret == -EHOSTUNREACH || ret == -ENOENT)
-		return 0;
-	return ret ?: -EINPROGRESS;
-}
-
-static int evict(const char *name, struct group_member *member)
-{
-	struct sockaddr_group addr;
-	int fd, ret;
-
-	/* The member keeps its place for its stop time, which has a maximum. */
-	while ((ret = repeat(try_evict, name, member)) == -EINPROGRESS)
-		wait_ms(-1, EVICT_REPEAT_MS);
-	if (ret != -EPERM)
-		return ret;
-
-	fd = connect_client(name);
-	if (fd < 0)
-		return fd;
-
-	ret = gsock_member_addr(fd, member, &addr);
-	if (!ret)
-		ret = gsock_evict(fd, &addr);
-	close(fd);
-	return ret;
-}
-
-int member_evict(struct cmd *cmd)
-{
-	const char *name = cmd->argv[0];
-	struct group_member member = {};
-	int ret;
-
-	ret = check_group_name(cmd, name);
-	if (ret)
-		return ret;
-	ret = find_member(cmd, &member);
-	if (ret)
-		return ret;
-
-	ret = evict(name, &member);
-	return report_change(cmd, name, ret,
-			     " belongs to another user; under an access rule, "
-			     "evicting needs the role 'owner'");
-}
-
-/* ---- counters ---- */
-
-static int get_counters(struct gsock_ctx *ctx, const struct cmd *cmd,
-			struct gsock_rec **recs)
-{
-	(void)cmd;
-	return gsock_counters_get(ctx, recs);
-}
-
-static void print_counters(const struct cmd *cmd, const struct gsock_rec *recs)
-{
-	const struct gsock_rec *rec = gsock_rec_nested(recs);
-	struct json_object *obj = json_object_new_object();
-	struct table *t = table_new(2);
-
-	for (; rec; rec = gsock_rec_next(rec)) {
-		const char *name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
-		uint64_t num = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
-
-		if (!num && !cmd_opt(cmd, "all"))
-			continue;
-		table_cell(t, "%s", name);
-		table_cell(t, "%" PRIu64, num);
-		json_object_object_add(obj, name, json_num(num));
-	}
-
-	if (cmd->json) {
-		json_show(obj);
-		table_free(t);
-	} else {
-		json_object_put(obj);
-		table_print(t);
-	}
-}
-
-int counters_show(struct cmd *cmd)
-{
-	return show_records(cmd, get_counters, print_counters);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* gsockctl group, member and counters. */
+/* gsockctl group. */
 #ifndef GSOCKCTL_CMD_GROUP_H
 #define GSOCKCTL_CMD_GROUP_H
 
@@ -11,8 +11,5 @@ extern const struct field group_fields[];
 int group_show(struct cmd *cmd);
 int group_set(struct cmd *cmd);
 int group_del(struct cmd *cmd);
-int member_show(struct cmd *cmd);
-int member_evict(struct cmd *cmd);
-int counters_show(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_GROUP_H */
