@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "prom.h"
 #include "output.h"
+#include "replace.h"
 
 void prom_open(struct prom *p)
 {
@@ -70,49 +71,17 @@ double prom_now(void)
 	return time(NULL);
 }
 
-/* Give the new file @fd the usual mode, write @text, and close it. Return 0 or an errno. */
-static int write_and_close(int fd, const char *text, size_t len)
-{
-	FILE *file = check_alloc(fdopen(fd, "w"));
-	mode_t mask = umask(0);
-	int err = 0;
-
-	/* The mask can only be read by setting it. */
-	umask(mask);
-
-	if (fchmod(fd, 0666 & ~mask) || !fwrite(text, len, 1, file))
-		err = errno;
-	if (fclose(file))
-		err = errno;
-	return err;
-}
-
 /* The temporary name does not end with ".prom", so node_exporter ignores it. */
-static const char *replace_file(const char *path, const char *text, size_t len)
+static const char *write_metrics(const struct prom *p, const char *path)
 {
 	struct stat st;
-	char *temp;
-	int fd, err;
+	int err;
 
 	if (!lstat(path, &st) && !S_ISREG(st.st_mode))
 		return "not a regular file";
 
-	if (asprintf(&temp, "%s.XXXXXX", path) < 0)
-		temp = NULL;
-	fd = mkstemp(check_alloc(temp));
-	if (fd < 0) {
-		err = errno;
-		goto out;
-	}
-
-	err = write_and_close(fd, text, len);
-	if (!err && rename(temp, path))
-		err = errno;
-	if (err)
-		unlink(temp);
-out:
-	free(temp);
-	return err ? strerror(err) : NULL;
+	err = replace_file(path, masked_mode(DEFFILEMODE), p->text, p->len, 0);
+	return err ? strerror(-err) : NULL;
 }
 
 const char *prom_close(struct prom *p, const char *path)
@@ -125,7 +94,7 @@ const char *prom_close(struct prom *p, const char *path)
 	check_alloc(p->text);
 
 	if (path)
-		failure = replace_file(path, p->text, p->len);
+		failure = write_metrics(p, path);
 	else
 		fputs(p->text, stdout);
 	free(p->text);

@@ -16,6 +16,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "output.h"
+#include "replace.h"
 #include "runstate.h"
 #include "resolve.h"
 
@@ -104,14 +106,35 @@ void runstate_make_dir(void)
 	umask(mask);
 }
 
+/* Return the content of the run state, which the caller frees. */
+static char *format_entries(const struct endpoints *peers,
+			    const struct endpoints *bearers,
+			    const struct endpoints *earlier)
+{
+	const struct endpoint *p;
+	char *text;
+	size_t len;
+	FILE *f = check_alloc(open_memstream(&text, &len));
+
+	for_each_live_endpoint(p, peers)
+		write_entry(f, p);
+	for_each_live_endpoint(p, bearers)
+		write_entry(f, p);
+	if (earlier) {
+		for_each_endpoint(p, earlier)
+			if (p->late)
+				write_entry(f, p);
+	}
+	return check_alloc(fclose(f) ? NULL : text);
+}
+
 void runstate_write(const struct endpoints *peers,
 		    const struct endpoints *bearers,
 		    const struct endpoints *earlier)
 {
-	char path[RUN_PATH_MAX], temp[RUN_PATH_MAX];
-	const struct endpoint *p;
-	mode_t mask;
-	FILE *f;
+	char path[RUN_PATH_MAX];
+	char *text;
+	int err;
 
 	run_path("", path);
 	if (!needs_file(peers) && !needs_file(bearers) &&
@@ -121,27 +144,16 @@ void runstate_write(const struct endpoints *peers,
 	}
 
 	runstate_make_dir();
-	mask = umask(PUBLIC_UMASK);
-	f = fopen(run_path(".new", temp), "we");
-	umask(mask);
+	text = format_entries(peers, bearers, earlier);
+	err = replace_file(path, DEFFILEMODE & ~PUBLIC_UMASK, text,
+			   strlen(text), 0);
+	free(text);
 
-	if (f) {
-		for_each_live_endpoint(p, peers)
-			write_entry(f, p);
-		for_each_live_endpoint(p, bearers)
-			write_entry(f, p);
-	}
-	if (f && earlier) {
-		for_each_endpoint(p, earlier)
-			if (p->late)
-				write_entry(f, p);
-	}
-
-	if (!f || fclose(f) || rename(temp, path))
+	if (err)
 		fprintf(stderr,
 			"gsockctl: warning: %s: %s: save will print addresses "
 			"instead of names, and nothing is retried\n",
-			path, strerror(errno));
+			path, strerror(-err));
 }
 
 void runstate_set_yielding(bool yielding)

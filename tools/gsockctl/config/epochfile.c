@@ -59,7 +59,7 @@ int epochfile_write(uint64_t epoch)
 
 	/* The creator of the file may have failed before its name was on the disk. */
 	if (!state_overwrite(EPOCH_FILE, text))
-		return sync_dir(STATE_DIR);
+		return sync_entry(EPOCH_FILE);
 
 	/* The file is absent, or has another length. All dates since 2001 have 19 digits. */
 	return state_store(EPOCH_FILE, text);

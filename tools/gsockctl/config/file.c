@@ -15,6 +15,7 @@
 #include "config/check.h"
 #include "config/edit.h"
 #include "config/state.h"
+#include "replace.h"
 #include "text.h"
 
 #define NEW_FILE_MODE 0644
@@ -135,36 +136,24 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf,
 
 /* ---- writing ---- */
 
-/* Give the new file @fd the owner and mode of the file @old, which may be NULL. */
-static bool set_permissions(int fd, const struct stat *old)
-{
-	if (!old)
-		return !fchmod(fd, NEW_FILE_MODE);
-	return !fchown(fd, old->st_uid, old->st_gid) &&
-	       !fchmod(fd, old->st_mode & ALLPERMS);
-}
-
-/* Replace the file @old at @path, or create it if @old is NULL. Return 0 or -errno. */
-static int replace_file(const char *path, const struct stat *old,
+/* Replace the file @old at @path by one with its owner and mode. Return 0 or -errno. */
+static int rewrite_file(const char *path, const struct stat *old,
 			const char *text)
 {
-	char temp[PATH_MAX];
-	int fd, err = 0;
+	struct draft draft;
+	int err = draft_open(&draft, path, S_IRUSR | S_IWUSR);
 
-	if (snprintf(temp, sizeof(temp), "%s.XXXXXX", path) >= PATH_MAX)
-		return -ENAMETOOLONG;
-	fd = mkostemp(temp, O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
+	if (err)
+		return err;
 
-	/* The content reaches the disk before its name, and the name before the return. */
-	if (!set_permissions(fd, old) || dprintf(fd, "%s", text) < 0 ||
-	    fsync(fd) || rename(temp, path)) {
+	/* A change of the owner may clear bits of the mode, so it comes first. */
+	if (fchown(draft.fd, old->st_uid, old->st_gid) ||
+	    fchmod(draft.fd, old->st_mode & ALLPERMS)) {
 		err = -errno;
-		unlink(temp);
+		draft_discard(&draft);
+		return err;
 	}
-	close(fd);
-	return err ? err : sync_dir(dirname(temp));
+	return draft_commit(&draft, text, strlen(text), REPLACE_DURABLY);
 }
 
 int conf_file_write(const struct cmd *cmd, const char *file, const char *text)
@@ -175,7 +164,8 @@ int conf_file_write(const struct cmd *cmd, const char *file, const char *text)
 
 	/* A dangling link is an error, since its target may not be mounted yet. */
 	if (lstat(file, &old) && errno == ENOENT)
-		err = replace_file(file, NULL, text);
+		err = replace_file(file, NEW_FILE_MODE, text, strlen(text),
+				   REPLACE_DURABLY);
 	else if (stat(file, &old))
 		err = -errno;
 	else if (!S_ISREG(old.st_mode))
@@ -183,7 +173,7 @@ int conf_file_write(const struct cmd *cmd, const char *file, const char *text)
 	else if (!realpath(file, target))
 		err = -errno;
 	else
-		err = replace_file(target, &old, text);
+		err = rewrite_file(target, &old, text);
 
 	return err ? refusal(cmd, "%s: %s", file, strerror(-err)) : 0;
 }

@@ -142,11 +142,11 @@ int side_read(uint64_t host_id, struct side_facts *facts)
 /* ---- writing ---- */
 
 /* Replace the file by @file, which gets the present marks of the machine and of the new inode. */
-static int replace_file(uint64_t host_id, struct sidefile *file)
+static int rebind_file(uint64_t host_id, struct sidefile *file)
 {
 	uint64_t last_firmware = file->machine.firmware;
 	char text[SIDEFILE_BYTES_MAX];
-	struct state_draft draft;
+	struct draft draft;
 	int err;
 
 	/* A boot that hides the firmware id must not blind the later ones. */
@@ -161,7 +161,7 @@ static int replace_file(uint64_t host_id, struct sidefile *file)
 
 	err = identify(draft.fd, file);
 	if (err) {
-		state_draft_discard(&draft);
+		draft_discard(&draft);
 		return err;
 	}
 	return state_draft_commit(&draft, sidefile_format(file, text));
@@ -173,7 +173,7 @@ int side_bind(uint64_t host_id)
 	struct origin origin;
 	int err = examine(host_id, &file, &origin);
 
-	return err ? err : replace_file(host_id, &file);
+	return err ? err : rebind_file(host_id, &file);
 }
 
 int side_write(uint64_t host_id, const struct side_facts *facts)
@@ -188,6 +188,6 @@ int side_write(uint64_t host_id, const struct side_facts *facts)
 
 	file.facts = *facts;
 	if (!file.host_id)
-		return replace_file(host_id, &file);
+		return rebind_file(host_id, &file);
 	return state_overwrite(SIDE_FILE, sidefile_format(&file, text));
 }

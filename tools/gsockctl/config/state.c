@@ -22,65 +22,26 @@
 
 /* ---- writing ---- */
 
-/* Flush and close @fd, which may be the result of a failed open(). */
-static bool sync_close(int fd)
-{
-	bool synced = fd >= 0 && !fsync(fd);
-
-	return fd >= 0 && !close(fd) && synced;
-}
-
-int sync_dir(const char *path)
-{
-	return sync_close(open(path, O_RDONLY | O_CLOEXEC)) ? 0 : -errno;
-}
-
 static int make_dir(void)
 {
 	if (mkdir(STATE_DIR, 0755))
 		return errno == EEXIST ? 0 : -errno;
-	return sync_dir(STATE_PARENT);
+	return sync_entry(STATE_DIR);
 }
 
-int state_draft_open(struct state_draft *draft, const char *path)
+int state_draft_open(struct draft *draft, const char *path)
 {
-	int err = make_dir();
-
-	if (err)
-		return err;
-
-	/* The nodes of other network namespaces may be writing the same file. */
-	snprintf(draft->temp, sizeof(draft->temp), "%s.new%d", path, getpid());
-	draft->path = path;
-	draft->fd = open(draft->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
-			 0644);
-	return draft->fd < 0 ? -errno : 0;
+	return make_dir() ?: draft_open(draft, path, masked_mode(0644));
 }
 
-int state_draft_commit(struct state_draft *draft, const char *text)
+int state_draft_commit(struct draft *draft, const char *text)
 {
-	bool written = dprintf(draft->fd, "%s", text) > 0;
-	int err;
-
-	/* The content reaches the disk before its name, and the name before the return. */
-	if (!sync_close(draft->fd) || !written ||
-	    rename(draft->temp, draft->path)) {
-		err = -errno;
-		unlink(draft->temp);
-		return err;
-	}
-	return sync_dir(STATE_DIR);
-}
-
-void state_draft_discard(struct state_draft *draft)
-{
-	close(draft->fd);
-	unlink(draft->temp);
+	return draft_commit(draft, text, strlen(text), REPLACE_DURABLY);
 }
 
 int state_store(const char *path, const char *text)
 {
-	struct state_draft draft;
+	struct draft draft;
 	int err = state_draft_open(&draft, path);
 
 	return err ? err : state_draft_commit(&draft, text);

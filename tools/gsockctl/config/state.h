@@ -3,8 +3,8 @@
 #ifndef GSOCKCTL_CONFIG_STATE_H
 #define GSOCKCTL_CONFIG_STATE_H
 
-#include <limits.h>
 #include <stdbool.h>
+#include "replace.h"
 
 #define STATE_PARENT "/var/lib"
 #define STATE_DIR STATE_PARENT "/gsock"
@@ -18,27 +18,9 @@ int state_store(const char *path, const char *text);
  */
 int state_overwrite(const char *path, const char *text);
 
-/**
- * struct state_draft - the steps of state_store(), for a text that depends on its own file
- * @fd: the new, empty file
- * @path: the file that it is to replace; the caller's string
- * @temp: its name until then
- */
-struct state_draft {
-	int fd;
-	const char *path;
-	char temp[PATH_MAX];
-};
-
-/* Begin to replace @path. Return -errno, or 0; then one of the next two must end @draft. */
-int state_draft_open(struct state_draft *draft, const char *path);
-/* Give the file its @text and its name, durably. Return 0 or -errno. */
-int state_draft_commit(struct state_draft *draft, const char *text);
-/* Delete the new file. */
-void state_draft_discard(struct state_draft *draft);
-
-/* Flush the entries of the directory @path to its disk. Return 0 or -errno. */
-int sync_dir(const char *path);
+/* The two steps of state_store(), for a text that depends on its own file; see struct draft. */
+int state_draft_open(struct draft *draft, const char *path);
+int state_draft_commit(struct draft *draft, const char *text);
 
 /* Return true in a PID namespace other than the machine's initial one. */
 bool state_in_container(void);

@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 #include "key/file.h"
+#include "replace.h"
 #include "text.h"
 
 /* The version of the format follows the tag. */
@@ -224,35 +225,20 @@ int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *errbuf)
 
 /* ---- writing ---- */
 
-/* Make the directory entry of @path durable. Return 0 or an errno. */
-static int sync_entry(const char *path)
-{
-	char dir[PATH_MAX];
-	int fd, err;
-
-	snprintf(dir, sizeof(dir), "%s", path);
-	fd = open(dirname(dir), O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return errno;
-	err = fsync(fd) ? errno : 0;
-	close(fd);
-	return err;
-}
-
 /* Create the directory @path unless it exists. Return 0 or an errno. */
 static int make_dir(const char *path, mode_t mode)
 {
 	if (mkdir(path, mode))
 		return errno == EEXIST ? 0 : errno;
-	return sync_entry(path);
+	return -sync_entry(path);
 }
 
 /* Return 0 or an errno. */
-static int write_secret(int fd, const unsigned char *secret)
+static int create_file(const char *path, const unsigned char *secret)
 {
 	char line[LINE_LEN + 1] = PREFIX;
-	ssize_t n;
 	size_t i;
+	int err;
 
 	for (i = 0; i < GSOCK_KEY_LEN; i++) {
 		line[PREFIX_LEN + 2 * i] = digits[secret[i] >> 4];
@@ -260,35 +246,10 @@ static int write_secret(int fd, const unsigned char *secret)
 	}
 	line[LINE_LEN] = '\n';
 
-	n = write(fd, line, sizeof(line));
+	err = replace_file(path, S_IRUSR | S_IWUSR, line, sizeof(line),
+			   REPLACE_DURABLY | REPLACE_NOTHING);
 	explicit_bzero(line, sizeof(line));
-	if (n != sizeof(line))
-		return n < 0 ? errno : ENOSPC;
-	return fsync(fd) ? errno : 0;
-}
-
-/* Return 0 or an errno. */
-static int create_file(const char *path, const unsigned char *secret)
-{
-	char temp[PATH_MAX];
-	int fd, err;
-
-	if (snprintf(temp, sizeof(temp), "%s.XXXXXX", path) >= PATH_MAX)
-		return ENAMETOOLONG;
-	fd = mkostemp(temp, O_CLOEXEC);
-	if (fd < 0)
-		return errno;
-
-	err = write_secret(fd, secret);
-	close(fd);
-	/* Unlike rename(), link() never replaces a file. */
-	if (!err && link(temp, path))
-		err = errno;
-	unlink(temp);
-	if (err)
-		return err;
-
-	return sync_entry(path);
+	return -err;
 }
 
 /* Return 0 or an errno. */

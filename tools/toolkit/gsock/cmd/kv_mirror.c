@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "db/db.h"
 #include "kv.h"
+#include "replace.h"
 
 /* Marks a directory whose files the mirror may remove. It is locked while that runs. */
 #define MARKER ".gsock-mirror"
@@ -147,30 +148,19 @@ static void file_name(const struct files *f, const struct gsock_kv_item *item,
 			db_hash(0, rest, rest_len));
 }
 
-static int write_value(int fd, const struct gsock_kv_item *item)
-{
-	size_t done = 0;
-
-	while (done < item->len) {
-		ssize_t n = write(fd, item->value + done, item->len - done);
-
-		if (n < 0)
-			return -1;
-		done += n;
-	}
-	return 0;
-}
-
 /* Replace the file atomically, so that a reader sees a whole value. */
 static void write_file(struct files *f, const char *name,
 		       const struct gsock_kv_item *item)
 {
-	int dir = dirfd(f->dir);
-	int fd = openat(dir, TEMPORARY, O_WRONLY | O_CREAT | O_EXCL, 0666);
+	struct draft draft;
+	int err = draft_open_at(&draft, dirfd(f->dir), name, TEMPORARY);
 
-	if (fd < 0 || write_value(fd, item) || close(fd) ||
-	    renameat(dir, TEMPORARY, dir, name))
+	if (!err)
+		err = draft_commit(&draft, item->value, item->len, 0);
+	if (err) {
+		errno = -err;
 		fail(f, "write a file");
+	}
 }
 
 static void changed(void *arg, const struct gsock_kv_result *r)
