@@ -67,7 +67,7 @@ CONFIGURATIONS = ('6.1-i386', '6.1-noipv6')
 # Shard 1 is `make check-full`. An extended test is in the first of these shards whose pattern
 # matches the start of its name. The tests of a shard share most of their builds.
 SHARDS = {
-    2: r'sim/|mutants/|scale/|fuzz/|model|check|cost|coverage|guards',
+    2: r'sim/|mutants/|scale/|fuzz/|model|checker|shellcheck|cost|coverage|guards',
     3: r'kit/(?!power)',
     4: r'.*etcd/',
     5: r'.*corosync-|lab/|demo|bench|upgrade|kit/power',
@@ -162,6 +162,8 @@ def guest_needs(kernel, command, settings):
     env = {'VMKERNEL': kernel, 'VMTESTS': '', 'VMTIMEOUT': '2400', **settings}
     if used & {'test_container.sh', 'test_kit_text.sh'}:
         programs.add('gsock-etcd')
+    if 'gsock' in programs:
+        programs.add('gsock-experimental')
     if 'python3' in used:
         env['VMPYTHON'] = '1'
     if any(w == 'readme' or w.startswith('man_') for w in used):
@@ -890,7 +892,8 @@ def tests():
     table.append(guest(MAIN, 'lock-mutants',
                        'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
-                       needs='build/lock-mutants/list', extended=True))
+                       needs='build/lock-mutants/gsock/list '
+                             'build/lock-mutants/gsock-experimental/list', extended=True))
     table.append(guest(MAIN, 'vote-mutants',
                        'POLL_MS=400 bash /selftests/net/toolkit/vote_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/vote-mutants'},

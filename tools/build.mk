@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# gsockctl, gsock, gsock-decode, the examples, and the files for systemd and modprobe.
+# gsockctl, gsock, gsock-experimental, gsock-decode, the examples, and the files for systemd and modprobe.
 .PHONY: tools examples install-tools
 
 include tools/toolkit/build.mk tools/python/build.mk
@@ -15,26 +15,34 @@ gsockctl_obj := $(common_obj) $(call objects,$(B)/obj/tools, \
 	$(wildcard tools/gsockctl/*.c tools/gsockctl/*/*.c))
 gsock_obj := $(common_obj) $(call objects,$(B)/obj/gsock, \
 	$(wildcard tools/toolkit/gsock/*.c tools/toolkit/gsock/cmd/*.c))
+gsock_experimental_obj := $(common_obj) $(call objects,$(B)/obj/gsock, \
+	$(addprefix tools/toolkit/gsock/,cmd.c hook.c program.c) \
+	$(wildcard tools/toolkit/experimental/cmd/*.c))
 example_bin := $(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 
-tools: $(B)/bin/gsockctl $(B)/bin/gsock
+commands := $(addprefix $(B)/bin/,gsockctl gsock gsock-experimental)
+
+tools: $(commands)
 examples: $(example_bin)
 
 $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_INC) -Itools/common -Itools/gsockctl \
 	$$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp)))
 $(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
-	-Itools/common -Itools/toolkit/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) \
-		$$(version_flag),$(B)/deps-build.stamp))
+	-Itools/common -Itools/toolkit/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS),$(B)/deps-build.stamp))
 
-# These print the release.
-version_obj := $(B)/obj/tools/tools/gsockctl/main.o $(B)/obj/gsock/tools/toolkit/gsock/main.o
+# This prints the release.
+version_obj := $(B)/obj/tools/tools/common/frontend.o
 $(version_obj): version_flag := -DVERSION='"$(VERSION)"'
 $(version_obj): kmod/main.c
 
 $(B)/bin/gsock: $(gsock_obj) $(archives)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
+
+$(B)/bin/gsock-experimental: $(gsock_experimental_obj) $(archives)
+	@mkdir -p $(@D)
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) $(JSON_LIBS)
 
 $(B)/bin/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
@@ -47,10 +55,10 @@ $(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(static_libs)
 # An existing /etc/modprobe.d/gsock.conf is not overwritten. /etc/gsock.conf is left to
 # `gsockctl cluster`.
 install-tools: tools
-	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
+	install -D -t $(dest)/bin $(commands)
 	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode
 	install -D -m 644 -t $(DESTDIR)$(WIRESHARKDIR) tools/decode/gsock.lua
-	$(call install_man,tools/toolkit/gsock/man/*.1 \
+	$(call install_man,tools/toolkit/*/man/*.1 \
 		tools/*/*.8 tools/toolkit/*/*.8)
 	for c in gsockctl toolkit/gsock; do install -D -m 644 tools/$$c/completion.bash \
 		$(dest)/share/bash-completion/completions/$${c##*/} || exit; done

@@ -31,8 +31,8 @@ check_command 0 'gsock [0-9]' -V
 check_command 0 'See gsock-kv(1)' kv --help
 check_command 0 'See gsock-kv(1)' help kv
 check_command 0 '--if-version' -j kv --mode 0660 put conf -h
-check_command 2 "unknown noun 'put'" put /a 1
-check_command 2 "unknown noun 'get'" get --prefix /a
+check_command 2 "'put' needs a noun before it: kv" put /a 1
+check_command 2 "'get' needs a noun before it: kv" get --prefix /a
 check_command 2 "unknown verb 'conf'; write 'gsock kv put conf ...'" kv conf put /a 1
 check_command 2 "unknown verb 'pt'" kv pt conf --ttl 5 /a 1
 check_command 2 "unknown verb 'conf'; write 'gsock store serve conf" store conf serve /d --name a
@@ -42,7 +42,7 @@ check_command 2 "'/d' looks like a directory" store serve /d /dev/null/conf
 check_command 1 "first run 'gsock backup receive" backup restore Makefile conf
 check_command 1 'the first argument must be a directory' backup restore conf /tmp
 check_command 2 'expected STORE KEY' kv get conf
-check_command 2 'expected STORE KEY' kv get conf a b c
+check_command 2 "too many arguments: 'c'" kv get conf a b c
 check_command 2 'exclude each other' kv del conf --prefix a b
 check_command 2 'exclude each other' kv get conf --prefix --from-key a
 check_command 2 'END is empty' kv del conf a ''
@@ -86,7 +86,7 @@ for encoding in UTF-16 UTF-16LE UTF-16BE; do
 done
 check_bad_txn 'line 2: --rev' 'put a 1' 'get --rev x a'
 check_bad_txn "line 2: 'x' is not" 'put a 1' 'add b x'
-check_command 2 "unrecognized option '--ttl'" kv get conf --ttl 5 a
+check_command 2 'takes no option --ttl' kv get conf --ttl 5 a
 check_command 2 "a dash must follow '--'" kv put conf a -z
 check_command 2 'expected NAME... -- COMMAND' lock a true
 check_command 2 'expected NAME... -- COMMAND' lock a --
@@ -96,8 +96,8 @@ check_command 2 "unknown noun 'lokc'" help lokc
 check_command 2 "unknown verb 'inti'; did you mean 'init'" store inti conf a
 check_command 2 "unknown verb 'lsit'; did you mean 'list'" kv lsit conf
 check_command 2 'expected STORE' kv list
-check_command 2 "did you mean '--stand-by'?"$'\n'"gsock lock: see" lock --standby a -- true
-check_command 2 "option '-z'"$'\n'"gsock lock: see" lock -z a -- true
+check_command 2 "did you mean '--stand-by'?" lock --standby a -- true
+check_command 2 "unknown option '-z'; see 'gsock lock --help'" lock -z a -- true
 check_command 2 "'5x' is not a time" lock -w 5x a -- true
 check_command 2 "'rw' is not an octal mode" --mode rw lock show a
 check_command 2 "no user 'no one'" lock show a --owner 'no one'
@@ -160,10 +160,51 @@ check_ctl 2 "detect: '2m' is out of range: 30ms to 1m" node set heartbeat 0.2s d
 check_ctl 2 "detect: '50' needs a unit" node set detect 50 dscp 99
 check_command 2 "'2X' is not a quota" store quota conf 2X
 
+# A monitoring script must not take a mistake for "down", which is 2.
+for program in gsock gsockctl; do
+	for words in 'status --jsno' 'status extra' '--jsno status' stauts 'status --json=1'; do
+		# shellcheck disable=SC2086 # These are several words.
+		check "$program $words is unknown" gives_glob 3 "$program*" $program $words
+	done
+done
+check_command 3 "'x' is not a time" status -t x
+check_command 3 'at least 1 s' status -t 1ms
+check_command 3 'not an octal mode' status --mode x
+check_ctl 2 '-b' -b
+
+# Users' text stays text.
+check_command 2 "unknown noun '\\\\x1bc'" $'\ec'
+check_ctl 2 "unknown noun '\\\\x1bc'" $'\ec'
+
+# ---- the experiments, which another program runs ----
+
 experimental_nouns() { gsock help | awk '/\(experimental\)$/ { print $1 }' | sort | xargs; }
 check 'help marks the experimental nouns' \
 	gives_glob 0 'channel file flow gossip register' experimental_nouns
 check_command 0 'Experimental: ' flow run --help
+check_command 0 'See gsock-file(1)' help file
+check_command 0 'See gsock-channel(1)' c help
+check_command 0 'See gsock-file(1)' f help
+check_command 0 'gsock file serve' --readers all file serve -h
+check_command 0 'gsock file status' --watch file status -h
+check_command 2 "gsock kv put: unknown option '--jsno'" --jsno kv put file a 1
+check_command 2 "gsock kv get: --timeout: 'x'" kv get file flow -t x
+
+# The watch prints a line at once, and then goes on.
+name_of_experiment() {
+	coproc exec gsock file status --watch "$tmp/none"
+	read -r <&"${COPROC[0]}" && cat "/proc/$COPROC_PID/comm"
+	kill "$COPROC_PID"
+}
+check 'the process keeps the name gsock' gives_glob 0 gsock name_of_experiment
+
+mkdir "$tmp/alone" && cp "$(type -P gsock)" "$tmp/alone"
+alone() { PATH=/nonexistent "$tmp/alone/gsock" "$@"; }
+check 'without that program, gsock names its package' \
+	gives_glob 69 'gsock flow: *install the package gsock-experimental' alone flow check a.flow
+check '  and still lists its nouns' gives_glob 0 '*flow *(experimental)*' alone help
+check 'gsock finds the program in PATH' "$tmp/alone/gsock" flow help
+check '  and beside itself' env PATH=/nonexistent "$(type -P gsock)" flow help
 
 # ---- completion ----
 
@@ -171,6 +212,8 @@ check_completion 'lock' lo
 check_completion 'kv' --mode 0660 k
 check_completion 'kv' --mode = 0660 k
 check_completion 'get put *' kv ''
+check_completion 'flow' fl
+check_completion 'simulate' flow si
 check_completion 'renew revoke' lease r
 check_completion '' kv get conf l
 check_completion '--if-version' kv put conf --if-v

@@ -46,19 +46,21 @@ $(B)/bin/api_abi_layout32: $(B)/obj/net32/selftests/net/api/abi_layout.o
 # thirds of their run time. The log hides the linker's warnings about getpwnam() etc.
 $(B)/guest/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
 $(B)/guest/gsock: $(gsock_obj) $(archives)
-$(B)/guest/gsockctl $(B)/guest/gsock:
+$(B)/guest/gsock-experimental: $(gsock_experimental_obj) $(archives)
+$(B)/guest/gsockctl $(B)/guest/gsock $(B)/guest/gsock-experimental:
 	@mkdir -p $(@D)
 	@$(CC) -static -s $^ -o $@ \
 		$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3) \
 		2>$@.log || { cat $@.log; exit 1; }
 
-# A gsock for each mutant that only a guest can catch.
-$(B)/lock-mutants/list: selftests/net/toolkit/lock_mutants.py \
-	selftests/net/toolkit/lock_mutants.txt \
-		$(gsock_obj) $(archives)
+# A program for each mutant that only a guest can catch.
+$(B)/lock-mutants/gsock/list: selftests/net/toolkit/lock_mutants.txt $(gsock_obj) $(archives)
+$(B)/lock-mutants/gsock-experimental/list: selftests/net/toolkit/file_mutants.txt \
+	$(gsock_experimental_obj) $(archives)
+$(B)/lock-mutants/%/list: selftests/net/toolkit/lock_mutants.py
 	@$< $(@D) '$(CC) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS) $(NL_CFLAGS)' \
-		'$(gsock_obj) $(archives)' \
-		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
+		'$(filter %.o %.a,$^)' '$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)' \
+		$(filter %.txt,$^) $*
 
 # Likewise, the two programs of test_kit_vote.sh.
 vote_mains := $(B)/obj/examples/tools/examples/tally.o $(B)/obj/net/selftests/net/helpers/kit_vote.o

@@ -75,6 +75,19 @@ check 'the upgrade needs no input' add_debs "$next"/build/deb/*.deb </dev/null
 check 'it has replaced the module' eval 'module | grep ^next:'
 check 'configuration, keys, data and enabled units survive it' kept
 
+# An upgrade that lacks the package of the experiments must not leave their servers to the next boot.
+configure_after() { in_root /var/lib/dpkg/info/gsock-tools.postinst configure "$1"; }
+drop_experiments() { in_root systemctl enable gsock-file@notes && in_root dpkg -r gsock-experimental; }
+check 'the experiments can be removed' drop_experiments
+check '  gsock then names their package' \
+	says 69 'install the package gsock-experimental' in_root gsock file help
+check '  an upgrade from 0.10 waits for it, if a server is enabled' \
+	says 1 'gsock-file@notes.* moved to the package gsock-experimental' configure_after 0.10
+check '  a later upgrade does not' configure_after 0.11
+rm "$root"/etc/systemd/system/*.wants/gsock-file@notes.service
+check '  nor one without such a server' configure_after 0.10
+check '  the experiments can be installed again' add_debs "$next"/build/deb/gsock-experimental_*.deb
+
 check 'the packages can be removed' in_root apt-get remove -y -q "${packages[@]}"
 check 'that removes the module' no module
 check 'configuration, keys, data and enabled units survive it' kept

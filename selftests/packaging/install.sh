@@ -24,7 +24,7 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	share/man/man1/gsock{,-lock,-service,-store,-kv,-commit,-backup}.1 \
 	share/man/man3/gsock-{toolkit,lock,service,replica,kv,commit}.3 \
 	include/gsock/flow.h share/man/man1/gsock-flow.1 share/gsock/flow/{lock,elect}.flow \
-	share/man/man7/gsock-flow{,-tutorial}.7 \
+	share/man/man7/gsock-flow{,-tutorial}.7 bin/gsock-experimental \
 	include/gsock/channel.h share/man/man1/gsock-channel.1 share/gsock/flow/atomic.flow \
 	share/bash-completion/completions/gsock{,ctl} share/doc/gsock/admin-guide.rst \
 	share/gsock/alerts.yml lib/systemd/system/gsock-{metrics,store-metrics@}.{service,timer} \

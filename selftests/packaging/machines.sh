@@ -110,7 +110,7 @@ update() {
 
 	[ -e "$top/root.stamp" ] || install_system
 	# Yield a first installation, even if the last one has failed.
-	in_root dpkg --purge gsock-tools gsock-dkms
+	in_root dpkg --purge gsock-experimental gsock-tools gsock-dkms
 	in_root dpkg --configure -a
 	[ $# = 0 ] || add "$@"
 	add_debs "${debs[@]}"

@@ -91,12 +91,12 @@ stays_out() {
 }
 check 'a replica does not start a node that was stopped' stays_out
 remove() {
-	on 3 'dpkg -r gsock-tools && ! pgrep -a "^gsock(ctl)?$" && [ -d /sys/module/gsock ]' &&
+	on 3 'dpkg -r gsock-experimental gsock-tools && ! pgrep -a "^gsock(ctl)?$" && [ -d /sys/module/gsock ]' &&
 		eventually on 1 'gsock store status conf | grep "n3.*absent"' && write 1
 }
 check 'a removal stops both, and the other nodes go on' remove
 reinstall() {
-	on 3 'dpkg -i deb/gsock-tools_*.deb && systemctl start gsock gsock-store@conf' && intact 3
+	on 3 'dpkg -i deb/gsock-{tools,experimental}_*.deb && systemctl start gsock gsock-store@conf' && intact 3
 }
 check 'the node returns when the package does' reinstall
 single_machine() {

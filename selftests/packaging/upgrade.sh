@@ -6,7 +6,7 @@
 # With KEEP=1, the machines stay up afterwards. Prints TAP.
 #
 # Each machine runs a replica of a store, gsock-etcd with a client that writes, a contender for a
-# lock, and Pacemaker on gsock-corosync. The directory "upgrade" has their files.
+# lock, Pacemaker on gsock-corosync, and a server of a shared file. The directory "upgrade" has their files.
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit
@@ -162,6 +162,24 @@ has_all_writes() {
 	[ -s "$tmp/acknowledged" ] && ! comm -23 "$tmp/acknowledged" "$tmp/found" | grep . && undamaged
 }
 
+# ---- the shared file ----
+
+# Its servers are of an experiment, so those of two releases need not work together.
+copies_have() {
+	all "gsock file status /var/lib/gsock-file/notes/data && grep -x $1 /var/lib/gsock-file/notes/data"
+}
+share() { on 1 "echo $1 >notes && gsock file put notes notes" && eventually copies_have "$1"; }
+start_file() {
+	all systemctl enable --now gsock-file@notes && eventually on 1 gsock file init notes &&
+		eventually share first
+}
+
+# With these options, apt sees the new packages as it would in a repository.
+apt_adds_experiments() {
+	on 1 "apt -s upgrade \$(printf -- '--with-source=%s ' /root/$new/*.deb)" |
+		tee /dev/stderr | grep -q '^Inst gsock-experimental '
+}
+
 # ---- the lock and the resource ----
 
 # For each of the two, the records of holder.sh that have been checked, such as "n1:begins n1:ends ".
@@ -303,6 +321,8 @@ check 'they get the packages of both releases' put_packages || finish
 check 'they form a cluster with a store' form_cluster || finish
 check 'it is encrypted' on 1 'gsockctl key show >keys && ! grep -w none keys'
 check 'their programs start' start_programs || finish
+check 'they share a file' start_file || finish
+check '  an upgrade from a repository would add the package of its server' apt_adds_experiments
 check 'the lock and the resource get one holder each' one_holder_begins || finish
 check 'the configuration is on the disks' all sync
 
@@ -315,6 +335,8 @@ for next in 1 2 3; do change_release $next "$new" 'Upgrading'; done
 
 check 'the lock and the resource have stayed since' nothing_has_moved
 check 'no acknowledged write was lost' verbosely has_all_writes
+check 'the servers of the shared file have returned with its content' eventually copies_have first
+check '  they take a new version' share second
 check 'no kernel has warned' no_kernel_warning
 
 check 'the packages are installed although the files are bad' install_with_bad_files || finish

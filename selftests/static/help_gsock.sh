@@ -9,7 +9,7 @@ gsock=${1:-build/bin/gsock}
 # compare PAGE HELP: print the differences.
 compare() {
 	local page word
-	page=$(groff -man -Tascii -P-cbou -rLL=300n -rHY=0 "tools/toolkit/gsock/man/$1.1") ||
+	page=$(groff -man -Tascii -P-cbou -rLL=300n -rHY=0 tools/toolkit/*/man/"$1.1") ||
 		echo "there is no $1(1)"
 	sed -nE 's/^gsock [a-z]+ ([a-z]+).*/\1/p' <<<"$2" | while read -r word; do
 		sed -n '/^SYNOPSIS/,/^$/p' <<<"$page" | grep -qw -- "$word" ||
@@ -21,7 +21,7 @@ compare() {
 				echo "$1(1) lacks the option $word"
 		done
 	# The option of a tagged paragraph.
-	grep -A1 '^\.TP' "tools/toolkit/gsock/man/$1.1" | tr -d '\134' | grep -oP -- '--[a-z-]+' |
+	grep -A1 '^\.TP' tools/toolkit/*/man/"$1.1" | tr -d '\134' | grep -oP -- '--[a-z-]+' |
 		while read -r word; do
 			grep -qP -- " $word " <<<"$2" ||
 				echo "$1(1) defines $word, which the help text lacks"

@@ -35,7 +35,7 @@ for f in "${glue[@]}"; do
 	case $f in kmod/node/run.c) ;; *) not_run+=("$f") ;; esac
 	case $f in kmod/transport/udp_*) ;; *) not_udp+=("$f") ;; esac
 done
-commands=(tools/{common,toolkit/gsock,gsockctl}/{,*/}*.[ch])
+commands=(tools/{common,toolkit/{gsock,experimental/cmd},gsockctl}/{,*/}*.[ch])
 outside=(uapi/linux/*.h libgsock/*/{,*/}*.[ch]
 	tools/toolkit/{include,lib,store,experimental{,/flow}}/*/*.[ch] "${commands[@]}")
 
@@ -78,6 +78,9 @@ forbid 'user space includes nothing of kmod' \
 mapfile -t others < <(printf '%s\n' "${commands[@]}" | grep -vx tools/toolkit/gsock/address.c)
 forbid 'the tools use netlink only through the library' \
 	'#include <netlink/' "${others[@]}"
+forbid 'the production commands have no experiments' \
+	'#include (<gsock/(channel|flow|gossip|register|vote)\.h|"(channel|cmd|gossip|lang|register|round|vote)/)' \
+	tools/toolkit/gsock/{,*/}*.[ch]
 forbid 'nothing includes the selftests' '#include .*selftests' \
 	"${glue[@]}" "${outside[@]}"
 [ $bad = 0 ] && echo 'includes: ok'

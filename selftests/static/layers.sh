@@ -56,7 +56,7 @@ tools/toolkit/gsock tools/gsockctl
 tools/gsockctl/key
 tools/gsockctl/config
 tools/gsockctl/diagnose tools/gsockctl/perf
-tools/toolkit/gsock/cmd tools/gsockctl/cmd
+tools/toolkit/gsock/cmd tools/toolkit/experimental/cmd tools/gsockctl/cmd
 tools/gsockctl/commands.h
 tools/gsockctl/commands.c
 tools/toolkit/gsock/main.c tools/gsockctl/main.c
@@ -111,7 +111,7 @@ user_uses() {
 		tools/{common,"$1"}/**/*.c; do
 		case $f in
 		libgsock/core/*) dir=lib ;;
-		tools/toolkit/gsock/*) dir=gsock ;;
+		tools/toolkit/gsock/* | tools/toolkit/experimental/cmd/*) dir=gsock ;;
 		tools/toolkit/*) dir=kit ;;
 		*) dir=tools ;;
 		esac
@@ -128,7 +128,8 @@ user_includes() {
 		while IFS=':"' read -r file _ header; do
 			for dir in "${file%/*}" libgsock{/include,} \
 				tools/toolkit/{lib,store,experimental{,/flow}} \
-				tools/common "$(grep -oE '^.*/gsock(ctl)?\b' <<<"${file%/*}")" missing; do
+				tools/common "$(grep -oE '^.*/gsock(ctl)?\b' <<<"${file%/*}")" \
+				tools/toolkit/gsock missing; do
 				[ ! -e "$dir/$header" ] || break
 			done
 			echo "$file $dir/$header #include"

@@ -27,7 +27,7 @@ await() { wait_for $patience "$@" || "$@"; }
 # Give this tree's files the layout of the old release.
 collect_new_release() {
 	mkdir -p /root/new/{bin,lib} &&
-		mv /usr/bin/gsock{,ctl} /root/new/bin &&
+		mv /usr/bin/gsock{,ctl,-experimental} /root/new/bin &&
 		mv /lib/x86_64-linux-gnu/libgsock* /root/new/lib &&
 		mv /root/{gsock.ko,packaging} /root/new
 }

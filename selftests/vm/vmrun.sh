@@ -138,7 +138,7 @@ make_overlay() {
 	[ -z "${VMMODULES:-}" ] || put_modules "$root" "$modules $VMMODULES"
 	[ -z "$late_smp" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
 	# Prefer the static builds of the commands, unless they are out of date.
-	for f in gsockctl:tools,lib gsock:tools,lib,kit,gsock; do
+	for f in gsockctl:tools,lib gsock{,-experimental}:tools,lib,kit,gsock; do
 		[[ $ver != arm64 && -e $root/usr/bin/${f%:*} && -e $build/guest/${f%:*} ]] || continue
 		IFS=, read -ra dirs <<<"${f#*:}"
 		[ -n "$(cd "$build/obj" && find "${dirs[@]}" -newer "$build/guest/${f%:*}")" ] ||

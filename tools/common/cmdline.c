@@ -155,17 +155,17 @@ const char *refused_abbreviation(const struct program *program,
 	return NULL;
 }
 
-const char *sibling_noun(const struct cmdline *line)
+bool is_sibling_noun(const struct cmdline *line)
 {
 	const char *const *noun;
 
 	if (line->noun || !line->argc)
-		return NULL;
+		return false;
 
 	for (noun = line->program->sibling_nouns; *noun; noun++)
 		if (!strcmp(*noun, line->argv[0]))
-			return *noun;
-	return NULL;
+			return true;
+	return false;
 }
 
 const struct verb *suggest_verb(const struct noun *noun, const char *word)

@@ -9,8 +9,8 @@
  * and a negative number is an argument.
  *
  * A program describes its commands in tables. The parser, the help texts and the
- * completions all work from these tables. The parser prints nothing, because each
- * program has its own messages and exit statuses.
+ * completions all work from these tables. The parser prints nothing; frontend.c
+ * reports what it has found.
  */
 #ifndef TOOLS_CMDLINE_H
 #define TOOLS_CMDLINE_H
@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include "parse.h"
 
-/* The context of a running command, which each program defines for itself. */
+/* A running command; see command.h. */
 struct cmd;
 
 /**
@@ -75,7 +75,7 @@ struct verb {
  * @subject: placeholder for a first argument that all its verbs take, or NULL. The
  *	syntax and the limits of each verb describe the further arguments.
  * @what: description, for the help text
- * @verbs: the verbs
+ * @verbs: the verbs; an empty table if another program has them
  * @experimental: any release may change or remove it, which the help text says
  * @page: the noun whose manual page describes this one too, or NULL
  */
@@ -102,6 +102,8 @@ struct noun {
  * @default_verb: the verb of a command line that has none, or NULL
  * @arguments_are_data: a last word "help" after other arguments is an argument too,
  *	such as the value of a key, and does not ask for the help text
+ * @errors_begin_with_command: an error begins with "PROGRAM NOUN VERB: ", and not with
+ *	"PROGRAM: NOUN VERB: "
  * @sibling: the other program, with which users confuse this one
  * @sibling_nouns: the nouns that only @sibling has, ending with NULL
  */
@@ -117,6 +119,7 @@ struct program {
 	const char *default_noun;
 	const char *default_verb;
 	bool arguments_are_data;
+	bool errors_begin_with_command;
 	const char *sibling;
 	const char *const *sibling_nouns;
 };
@@ -216,10 +219,8 @@ const struct verb *suggest_verb(const struct noun *noun, const char *word);
 	"'%s' cannot be abbreviated, because it is destructive; write it in " \
 	"full"
 
-/* Return the unknown noun of @line if the program's sibling has that noun, or NULL. */
-const char *sibling_noun(const struct cmdline *line);
-/* The message for the result of sibling_noun(), given that result and the sibling's name. */
-#define SIBLING_NOUN "'%1$s' is a noun of %2$s; see '%2$s %1$s --help'"
+/* Return true if the noun of @line is unknown, but the program's sibling has it. */
+bool is_sibling_noun(const struct cmdline *line);
 
 /* Return the names of the nouns, or of the verbs of @noun, for error messages. */
 struct words noun_words(const struct program *program);

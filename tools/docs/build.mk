@@ -11,7 +11,7 @@ manual_src := $(B)/manual/src
 manual_texts := $(wildcard *.md COPYING */docs/*.rst kmod/docs/protocol/*.rst */docs/*.svg \
 	tools/examples/*.* tools/go/example_test.go)
 manual_pages := $(lib_pages) $(wildcard kmod/docs/*.7 tools/toolkit/man/*.[37] \
-	tools/*/man/*.1 tools/toolkit/gsock/man/*.1 tools/*/*.8 tools/*/*/*.8)
+	tools/*/man/*.1 tools/toolkit/*/man/*.1 tools/*/*.8 tools/*/*/*.8)
 manual_headers := $(wildcard libgsock/include/gsock/*.h tools/toolkit/include/gsock/*.h) \
 	uapi/linux/group_netlink.h
 manual_includes := uapi/linux/group.h uapi/linux/group_diag.h

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <grp.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,70 +10,6 @@
 
 #define TIME_MIN_MS 2
 #define TIME_MAX_MS (3600 * 1000)
-
-static void error_prefix(const struct cmd *cmd)
-{
-	fputs("gsockctl: ", stderr);
-	if (cmd->file && cmd->line)
-		fprintf(stderr, "%s:%d: ", cmd->file, cmd->line);
-	else if (cmd->file)
-		fprintf(stderr, "%s: ", cmd->file);
-	fprintf(stderr, "%s%s", cmd->name, *cmd->name ? ": " : "");
-}
-
-__attribute__((format(printf, 2, 0))) static void
-print_error(const struct cmd *cmd, const char *fmt, va_list args)
-{
-	if (cmd->error)
-		vsnprintf(cmd->error, ERROR_MAX, fmt, args);
-	if (cmd->quiet)
-		return;
-
-	error_prefix(cmd);
-	vfprintf(stderr, fmt, args);
-	fputc('\n', stderr);
-}
-
-void cmd_set_name(struct cmd *cmd, const char *noun, const char *verb)
-{
-	snprintf(cmd->name, sizeof(cmd->name), "%s%s%s", noun, *verb ? " " : "",
-		 verb);
-}
-
-const char *cmd_opt(const struct cmd *cmd, const char *name)
-{
-	return given_value(cmd->given, name);
-}
-
-int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	print_error(cmd, fmt, args);
-	va_end(args);
-	return status;
-}
-
-int usage_error(const struct cmd *cmd, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	print_error(cmd, fmt, args);
-	va_end(args);
-	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
-}
-
-int refusal(const struct cmd *cmd, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	print_error(cmd, fmt, args);
-	va_end(args);
-	return EXIT_REFUSED;
-}
 
 int ask_confirmation(const struct cmd *cmd, const char *what)
 {
@@ -93,59 +28,38 @@ int ask_confirmation(const struct cmd *cmd, const char *what)
 		"not confirmed, so nothing was changed; a script needs --yes");
 }
 
-int unknown_word(const struct cmd *cmd, const struct words *words,
-		 const char *word, const char *what)
+/* Report a failure of the system, which even a quiet @cmd must not hide. */
+static int system_error(const struct cmd *cmd, const char *subject,
+			const char *text, const char *cause)
 {
-	bool ambiguous = find_word(words, word) == WORD_AMBIGUOUS;
-	int closest = closest_word(words, word);
-	size_t i;
+	struct cmd loud = *cmd;
 
-	if (cmd->quiet)
-		return usage_error(cmd, "unknown %s '%s'", what, word);
-	if (!ambiguous && closest >= 0)
-		return usage_error(cmd, "unknown %s '%s'; did you mean '%s'?",
-				   what, word,
-				   words->at(words->table, closest));
-
-	error_prefix(cmd);
-	if (ambiguous)
-		fprintf(stderr, "'%s' is an ambiguous %s; it matches:", word,
-			what);
-	else
-		fprintf(stderr, "unknown %s '%s'; expected one of:", what,
-			word);
-
-	for (i = 0; i < words->n; i++) {
-		const char *candidate = words->at(words->table, i);
-
-		if (!ambiguous || !strncmp(candidate, word, strlen(word)))
-			fprintf(stderr, " %s", candidate);
-	}
-	fputc('\n', stderr);
-	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
+	loud.quiet = false;
+	return refusal(&loud, "%s%s%s%s%s", subject, *subject ? ": " : "", text,
+		       *cause ? ": " : "", cause);
 }
 
-int errno_error(const struct cmd *cmd, int err)
+static const char *errno_text(int err)
 {
 	bool denied = err == -EACCES || err == -EPERM || err == -EAFNOSUPPORT;
 	const char *denial = denied ? gsock_denial() : NULL;
 
-	error_prefix(cmd);
 	if (denial)
-		fprintf(stderr, "%s\n", denial);
-	else if (err == -EAFNOSUPPORT)
-		fputs("the gsock module is not loaded: modprobe gsock, as "
-		      "root\n",
-		      stderr);
-	else if (err == -ENETDOWN)
-		fputs(NOT_CONFIGURED_TEXT "\n", stderr);
-	else if (err == -EDQUOT)
-		fputs("this user has reached a limit: see the host's sysctls "
-		      "net.group.max_user_*\n",
-		      stderr);
-	else
-		fprintf(stderr, "%s\n", strerror(-err));
-	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
+		return denial;
+	if (err == -EAFNOSUPPORT)
+		return "the gsock module is not loaded: modprobe gsock, as "
+		       "root";
+	if (err == -ENETDOWN)
+		return NOT_CONFIGURED_TEXT;
+	if (err == -EDQUOT)
+		return "this user has reached a limit: see the host's sysctls "
+		       "net.group.max_user_*";
+	return strerror(-err);
+}
+
+int errno_error(const struct cmd *cmd, int err)
+{
+	return system_error(cmd, "", errno_text(err), "");
 }
 
 int access_error(const struct cmd *cmd, const char *group)
@@ -174,15 +88,10 @@ int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 	if (err == -EAFNOSUPPORT || (!*text && !*attr))
 		return errno_error(cmd, err);
 
-	error_prefix(cmd);
-	if (*attr)
-		fprintf(stderr, "%s: ", attr);
 	/* For these errors the kernel's text names only the step that failed. */
 	if (*text && (err == -ENOMEM || err == -ENOBUFS))
-		fprintf(stderr, "%s: %s\n", text, strerror(-err));
-	else
-		fprintf(stderr, "%s\n", *text ? text : strerror(-err));
-	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
+		return system_error(cmd, attr, text, strerror(-err));
+	return system_error(cmd, attr, *text ? text : strerror(-err), "");
 }
 
 static const char *keyword_at(const void *table, size_t i)
@@ -232,26 +141,9 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 	return usage_error(cmd, "%s: '%s' is not on or off", word, text);
 }
 
-int args_time_within(const struct cmd *cmd, const char *name, int min, int max,
-		     int *ms)
-{
-	const char *bad, *text = cmd_opt(cmd, name);
-	char errbuf[PARSE_ERR_MAX];
-	uint64_t value;
-
-	if (!text)
-		return 0;
-
-	bad = parse_time(text, min, max, &value, errbuf);
-	if (bad)
-		return usage_error(cmd, "--%s: '%s' %s", name, text, bad);
-	*ms = value;
-	return 0;
-}
-
 int args_time(const struct cmd *cmd, const char *name, int *ms)
 {
-	return args_time_within(cmd, name, TIME_MIN_MS, TIME_MAX_MS, ms);
+	return cmd_opt_time(cmd, name, TIME_MIN_MS, TIME_MAX_MS, ms);
 }
 
 int args_order(const struct cmd *cmd, int *order)

@@ -13,25 +13,7 @@ struct keyword {
 	const char *value;
 };
 
-/* Set the name that error messages begin with. Either word may be "". */
-void cmd_set_name(struct cmd *cmd, const char *noun, const char *verb);
-/* Return the last value of the option @name, "" if it takes none, or NULL if not given. */
-const char *cmd_opt(const struct cmd *cmd, const char *name);
-
-/*
- * Print an error message prefixed with "gsockctl: NAME: ", and return the exit
- * status. kernel_error() includes the extended ACK of the last request on @ctx.
- */
-int usage_error(const struct cmd *cmd, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-/* Like usage_error(), for a valid command that cannot be carried out. */
-int refusal(const struct cmd *cmd, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-/* Like usage_error(), but return @status. */
-int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
-int unknown_word(const struct cmd *cmd, const struct words *words,
-		 const char *word, const char *what);
+/* These print an error, and return the exit status. The first adds the extended ACK of @ctx. */
 int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err);
 int errno_error(const struct cmd *cmd, int err);
 /* Like errno_error(), for the -EACCES of a socket for @group. It names the cause. */
@@ -60,10 +42,7 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 int args_uid(const struct cmd *cmd, const char *text, uint32_t *uid);
 int args_gid(const struct cmd *cmd, const char *text, uint32_t *gid);
 int args_mode(const struct cmd *cmd, const char *text, uint32_t *mode);
-/* Parse the option @name, if it was given, as a time of @min to @max milliseconds. */
-int args_time_within(const struct cmd *cmd, const char *name, int min, int max,
-		     int *ms);
-/* The same for the usual range, 2 ms to an hour. */
+/* Like cmd_opt_time(), for the usual range of 2 ms to an hour. */
 int args_time(const struct cmd *cmd, const char *name, int *ms);
 /* Parse the option --order, if it was given. It must name a reliable order. */
 #define NOT_AN_ORDER "is not an order: fifo, causal, total or safe"

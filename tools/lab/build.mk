@@ -17,7 +17,7 @@ $(B)/lab/virtiofsd: | $(guest_deps)
 # A private installation, which programs use both in the lab and on the host. The guest
 # cannot write Python's bytecode there.
 lab_prefix := $(abspath $(B))/lab/usr
-$(B)/lab/installed: $(B)/bin/gsock $(B)/bin/gsockctl $(libraries:%=$(B)/lib/lib%.so) \
+$(B)/lab/installed: $(commands) $(libraries:%=$(B)/lib/lib%.so) \
 		$(static_libs) $(manual_pages) $(wildcard tools/python/gsock/*.py)
 	@$(MAKE) -s install private_install=yes DESTDIR= PREFIX=$(lab_prefix) \
 		LIBDIR=$(lab_prefix)/lib PYTHONDIR=$(lab_prefix)/python

@@ -12,8 +12,8 @@ flow_gen := $(B)/gen/flow
 flow_std := $(sort $(wildcard tools/toolkit/experimental/flow/std/*.flow))
 toolkit_src := $(wildcard tools/toolkit/lib/*/*.c)
 store_src := $(wildcard tools/toolkit/store/*/*.c)
-experimental_src := $(wildcard tools/toolkit/experimental/*/*.c \
-	tools/toolkit/experimental/flow/*/*.c) \
+experimental_src := $(filter-out tools/toolkit/experimental/cmd/%, \
+	$(wildcard tools/toolkit/experimental/*/*.c tools/toolkit/experimental/flow/*/*.c)) \
 	$(flow_gen)/parser.c
 toolkit_obj := $(call objects,$(B)/obj/kit,$(toolkit_src))
 store_obj := $(call objects,$(B)/obj/kit,$(store_src))

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""lock_mutants.py DIR COMPILE OBJECTS LIBS [MUTANTS PROGRAM]: build DIR/NAME/PROGRAM.
+"""lock_mutants.py DIR COMPILE OBJECTS LIBS MUTANTS PROGRAM: build DIR/NAME/PROGRAM.
 
-There is one for each mutant in the file MUTANTS; by default, gsock for lock_mutants.txt.
+There is one for each mutant in the file MUTANTS.
 DIR/list gets a line "NAME REGEX" for each mutant, which lock_mutants.sh reads.
 """
 import shlex
@@ -15,7 +15,7 @@ sys.path.insert(0, 'selftests/lib')
 from mutate import parse
 
 top, compiler, objects, libs = Path(sys.argv[1]), *map(shlex.split, sys.argv[2:5])
-source, program = sys.argv[5:] or (Path(__file__).with_suffix('.txt'), 'gsock')
+source, program = sys.argv[5:]
 mutants = parse(Path(source))
 for mutant in mutants:
     folder = top / mutant.name

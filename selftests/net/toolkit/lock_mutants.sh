@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Check that the tests of locks and services catch each mutant of lock_mutants.txt.
+# Check that the tests of the commands catch each mutant of lock_mutants.txt and file_mutants.txt.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -23,8 +23,14 @@ run() {
 	esac
 	ONLY=$only PATH=${2:+$2:}$PATH bash "$(dirname "$0")/${scripts[$script]}" </dev/null
 }
-caught() { run "$1" && run "$1" "$mutants/$2" | grep '^not ok'; }
-while read -r name regex; do
-	check "$name is caught" caught "$regex" "$name"
-done <$mutants/list
+# caught REGEX DIRECTORY: gsock prefers the gsock-experimental in its own directory.
+caught() {
+	[ -e "$2/gsock" ] || cp /usr/bin/gsock "$2" || return
+	run "$1" && run "$1" "$2" | grep '^not ok'
+}
+for list in "$mutants"/*/list; do
+	while read -r name regex; do
+		check "$name is caught" caught "$regex" "${list%/list}/$name"
+	done <"$list"
+done
 finish

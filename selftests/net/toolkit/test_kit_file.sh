@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock file: the copies stay equal, or are known to be stale, through crashes, partitions and
 # restarts. Each check has a shared file of its own, whose copy on node N is NAME.N/copy.
-# check: VMFILES='tools/packaging tools/toolkit/gsock/man/gsock-file.1'
+# check: VMFILES='tools/packaging tools/toolkit/experimental/man/gsock-file.1'
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
 chmod 755 "$tmp" && cd "$tmp" || exit
 explain() { tail -n 8 ./*.out; }
 
-# ONLY=REGEX selects checks by their functions; see lock_mutants.txt.
+# ONLY=REGEX selects checks by their functions; see file_mutants.txt.
 try() {
 	[[ $2 =~ ${ONLY-} ]] || return 0
 	name=$2 wrapper=()

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include "../../../tools/toolkit/gsock/cmd/file_history.c"
+#include "../../../tools/toolkit/experimental/cmd/file_history.c"
 
 #define HOSTS 4
 #define SEEDS 300

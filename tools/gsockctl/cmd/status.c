@@ -27,7 +27,7 @@
 static int report_status(const struct report *r)
 {
 	if (!gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE))
-		return STATUS_NO_QUORUM;
+		return STATUS_DOWN;
 	if (json_object_array_length(r->problems))
 		return STATUS_DEGRADED;
 	return STATUS_HEALTHY;
@@ -38,7 +38,7 @@ static const char *status_name(const struct report *r)
 	static const char *const names[] = {
 		[STATUS_HEALTHY] = "healthy",
 		[STATUS_DEGRADED] = "degraded",
-		[STATUS_NO_QUORUM] = "no quorum",
+		[STATUS_DOWN] = "no quorum",
 	};
 
 	return r->joining ? "joining" : names[report_status(r)];
@@ -312,7 +312,7 @@ static int status_of_container(const struct cmd *cmd,
 		       "gsockctl status on its host\n",
 		       verdict, name, node_rec_text(node, text));
 	}
-	return works ? STATUS_HEALTHY : STATUS_NO_QUORUM;
+	return works ? STATUS_HEALTHY : STATUS_DOWN;
 }
 
 int status_run(struct cmd *cmd)

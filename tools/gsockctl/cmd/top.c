@@ -425,8 +425,8 @@ static int parse_options(const struct cmd *cmd, struct top *t)
 	const char *frames = cmd_opt(cmd, "iterations");
 	int ret;
 
-	ret = args_time_within(cmd, "delay", DELAY_MIN_MS, DELAY_MAX_MS,
-			       &t->delay_ms);
+	ret = cmd_opt_time(cmd, "delay", DELAY_MIN_MS, DELAY_MAX_MS,
+			   &t->delay_ms);
 	if (ret)
 		return ret;
 	if (!frames)

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Error messages, option values, signals and output for the subcommands; see cmd.h. */
+/* Errors of the library, option values, signals and output for the subcommands; see cmd.h. */
 #include <err.h>
 #include <errno.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,32 +17,6 @@
 /* The most whole hours whose milliseconds fit into an int. */
 #define TIME_MAX_MS (596 * 3600 * 1000)
 
-int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
-{
-	const char *noun = cmd->noun ? cmd->noun->name : "";
-	const char *verb = cmd->verb ? cmd->verb->name : "";
-	char text[2 * KIT_ERROR_MAX];
-	char place[24] = "";
-	va_list args;
-	char *safe;
-
-	va_start(args, fmt);
-	vsnprintf(text, sizeof(text), fmt, args);
-	va_end(args);
-
-	/* The text may quote a file name, or the words of another host. */
-	safe = safe_copy(text);
-
-	if (cmd->input_line)
-		snprintf(place, sizeof(place), "line %u: ", cmd->input_line);
-
-	/* A single call keeps the line whole if other processes share standard error. */
-	fprintf(stderr, "gsock%s%s%s%s: %s%s\n", *noun ? " " : "", noun,
-		*verb ? " " : "", verb, place, safe);
-	free(safe);
-	return status;
-}
-
 int cmd_failed(const struct cmd *cmd)
 {
 	return cmd_error(cmd, EXIT_REFUSED, "%s", gsock_loop_error(cmd->loop));
@@ -53,11 +26,6 @@ int cmd_failed_with(const struct cmd *cmd, int err)
 {
 	cmd_failed(cmd);
 	return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
-}
-
-const char *cmd_opt(const struct cmd *cmd, const char *name)
-{
-	return given_value(cmd->given, name);
 }
 
 uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
@@ -80,18 +48,11 @@ uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
 
 int cmd_time(const struct cmd *cmd, const char *name, int absent)
 {
-	const char *text = cmd_opt(cmd, name);
-	char errbuf[PARSE_ERR_MAX];
-	const char *problem;
-	uint64_t ms;
+	int ms = absent;
+	int status = cmd_opt_time(cmd, name, 0, TIME_MAX_MS, &ms);
 
-	if (!text)
-		return absent;
-
-	problem = parse_time(text, 0, TIME_MAX_MS, &ms, errbuf);
-	if (problem)
-		exit(cmd_error(cmd, EXIT_USAGE, "--%s: '%s' %s", name, text,
-			       problem));
+	if (status)
+		exit(status);
 	return ms;
 }
 
@@ -107,24 +68,28 @@ int cmd_time_argument(const struct cmd *cmd, const char *text)
 	return ms;
 }
 
+/* The signalfd of the process, and the command that is told of its signals. */
+static struct kit_watch signals;
+static struct cmd *catcher;
+
 static void signal_ready(struct kit_watch *watch, uint32_t events)
 {
-	struct cmd *cmd = container_of(watch, struct cmd, signals);
 	struct signalfd_siginfo info;
 
 	if (read(watch->fd, &info, sizeof(info)) != sizeof(info))
 		return;
 
-	cmd->signal = info.ssi_signo;
-	cmd->signal_code = info.ssi_code;
+	catcher->signal = info.ssi_signo;
+	catcher->signal_code = info.ssi_code;
 }
 
 void cmd_catch(struct cmd *cmd, int sig)
 {
-	struct kit_watch *watch = &cmd->signals;
+	struct kit_watch *watch = &signals;
 	int existing_fd = watch->fn ? watch->fd : -1;
 	static sigset_t caught;
 
+	catcher = cmd;
 	sigaddset(&caught, sig);
 	sigprocmask(SIG_BLOCK, &caught, NULL);
 

@@ -3,15 +3,13 @@
  * gsock status: report the health of the whole host; see gsock-status(1).
  *
  * This file diagnoses nothing itself. It combines the answers of "gsockctl status", of
- * "gsock store status", of systemd, of the node's directory of groups and of the status files
- * of shared files. The first three run as processes of their own, so that one deadline
- * bounds them all.
+ * "gsock store status", of "gsock file status", of systemd, and of the node's directory of
+ * groups. All but the last run as processes of their own, so that one deadline bounds them all.
  *
  * The report consists of parts: the cluster, and each store, shared file, lock and failover
  * unit. A part is a JSON object with a verdict, a summary and a list of problems.
  */
 #include <errno.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,9 +18,9 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include "capture.h"
-#include "file_status.h"
 #include "listing.h"
 #include "lock/lock.h"
+#include "program.h"
 
 #define TIMEOUT_MS 10000
 /* systemd may take half of the time, and the status of a store needs two requests. */
@@ -32,7 +30,6 @@
 /* Bytes in a summary or a problem. */
 #define TEXT_MAX 1024
 
-#define SELF "/proc/self/exe"
 #define STORE_UNIT "gsock-store@"
 #define FILE_UNIT "gsock-file@"
 #define FILE_UNIT_COPY "/var/lib/gsock-file/%s/data"
@@ -46,10 +43,10 @@ static const struct {
 	const char *name;
 	int exit_status;
 } verdicts[] = {
-	[HEALTHY] = { "healthy", 0 },
-	[DEGRADED] = { "degraded", 1 },
-	[DOWN] = { "down", 2 },
-	[UNKNOWN] = { "unknown", 3 },
+	[HEALTHY] = { "healthy", STATUS_HEALTHY },
+	[DEGRADED] = { "degraded", STATUS_DEGRADED },
+	[DOWN] = { "down", STATUS_DOWN },
+	[UNKNOWN] = { "unknown", STATUS_UNKNOWN },
 };
 
 /**
@@ -204,15 +201,12 @@ await_details(struct report *r, struct json_object *part, struct capture *run)
 
 /* ---- the cluster ---- */
 
-/* Prefer the gsockctl that was installed with this program, since cron has a short PATH. */
 static void ask_cluster(struct report *r, struct capture *run)
 {
 	static const char *const argv[] = { "gsockctl", "-j", "status", NULL };
-	char self[PATH_MAX], path[PATH_MAX] = "";
+	char path[PATH_MAX];
 
-	if (realpath(SELF, self))
-		snprintf(path, sizeof(path), "%s/%s", dirname(self), argv[0]);
-	capture_start(run, r->cmd, access(path, X_OK) ? argv[0] : path, argv);
+	capture_start(run, r->cmd, program_companion(argv[0], path), argv);
 }
 
 static void judge_cluster(struct report *r, struct capture *run)
@@ -363,19 +357,27 @@ static void add_store_unit(struct report *r, const char *instance,
 static void judge_copy(struct report *r, struct json_object *part,
 		       const char *instance)
 {
-	struct file_status seen;
 	char path[PATH_MAX];
-	const char *stale;
-	int err;
+	const char *const argv[] = {
+		"gsock", "file", "status", "-j", path, NULL
+	};
+	struct json_object *copy;
+	struct capture run;
 
 	snprintf(path, sizeof(path), FILE_UNIT_COPY, instance);
-	err = status_read(r->cmd, path, &seen, &stale);
-	if (err)
+	capture_start(&run, r->cmd, PROGRAM_SELF, argv);
+	capture_finish(&run, r->cmd, r->deadline);
+	copy = json_tokener_parse(run.output);
+	free(run.output);
+
+	if (!copy)
 		add_problem(r, part, UNKNOWN,
 			    "cannot read the status of %s: %s", path,
-			    strerror(-err));
-	else if (stale)
-		add_problem(r, part, DEGRADED, "%s is stale: %s", path, stale);
+			    run.error);
+	else if (!field_is(copy, "current", "true"))
+		add_problem(r, part, DEGRADED, "%s is stale: %s", path,
+			    field(copy, "reason"));
+	json_object_put(copy);
 }
 
 static void add_file_unit(struct report *r, const char *instance,
@@ -508,7 +510,7 @@ static void ask_store(struct report *r, struct json_object *part,
 	argv[n++] = "--";
 	argv[n++] = field(part, "name");
 
-	capture_start(run, r->cmd, SELF, argv);
+	capture_start(run, r->cmd, PROGRAM_SELF, argv);
 }
 
 /* Return what is wrong with @replica, or NULL. */

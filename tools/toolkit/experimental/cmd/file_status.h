@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* The status file, through which a server tells the readers of its copy about that copy. */
-#ifndef GSOCK_CMD_FILE_STATUS_H
-#define GSOCK_CMD_FILE_STATUS_H
+#ifndef EXPERIMENTAL_CMD_FILE_STATUS_H
+#define EXPERIMENTAL_CMD_FILE_STATUS_H
 
 #include <signal.h>
 #include "cmd.h"
@@ -49,14 +49,7 @@ void status_set_current(bool current);
 /* Like copy_apply(), under the sequence lock. Notify the readers. Exit if that fails. */
 void status_apply(struct copy *copy, struct incoming *in);
 
-/*
- * Read the status of the copy at @path into @seen. Set @stale to why the copy is stale, which
- * may point into @seen, or to NULL. Return 0, or -errno; -ENOENT: no server has kept it yet.
- */
-int status_read(struct cmd *cmd, const char *path, struct file_status *seen,
-		const char **stale);
-
 /* The verb "status". */
 int file_status(struct cmd *cmd);
 
-#endif /* GSOCK_CMD_FILE_STATUS_H */
+#endif /* EXPERIMENTAL_CMD_FILE_STATUS_H */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsock flow simulate: search for a run that fails, and print it as a timeline. */
 #include <inttypes.h>
-#include "cmd/flow.h"
-#include "cmd/flow_model.h"
+#include "flow.h"
+#include "flow_model.h"
 
 #define DEFAULT_MEMBERS 4
 #define DEFAULT_RUNS 5000

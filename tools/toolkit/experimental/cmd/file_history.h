@@ -13,8 +13,8 @@
  * it and then the heir store a new generation, whose cohort is the view, just as if the group
  * had continued. The heir is then the newest by the ordinary rules.
  */
-#ifndef GSOCK_CMD_FILE_HISTORY_H
-#define GSOCK_CMD_FILE_HISTORY_H
+#ifndef EXPERIMENTAL_CMD_FILE_HISTORY_H
+#define EXPERIMENTAL_CMD_FILE_HISTORY_H
 
 #include "port/port.h"
 #include "port/wire.h"
@@ -123,4 +123,4 @@ void get_history(struct rbuf *in, struct history *history);
 void put_cohort(struct wbuf *out, const struct cohort *cohort);
 void get_cohort(struct rbuf *in, struct cohort *cohort);
 
-#endif /* GSOCK_CMD_FILE_HISTORY_H */
+#endif /* EXPERIMENTAL_CMD_FILE_HISTORY_H */

@@ -12,6 +12,7 @@
 #include <gsock.h>
 #include "file.h"
 #include "file_status.h"
+#include "experiments.h"
 
 /* After this time without a response, a command says what it waits for. */
 #define PATIENCE_MS 3000
@@ -609,5 +610,4 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("file", NULL, "replicate a file that programs map", verbs,
-     .experimental = true);
+EXPERIMENT(file, verbs);

@@ -22,6 +22,8 @@
 #include <gsock/gossip.h>
 #include "cmd.h"
 #include "text.h"
+#include "experiments.h"
+#include "replace.h"
 
 /*
  * The defaults of --timeout. With rounds of a second, GET_MS is longer than an
@@ -126,24 +128,22 @@ static void print_result(const struct cmd *cmd,
 static int write_result(const struct cmd *cmd, const char *path,
 			const struct gsock_gossip_result *r)
 {
-	char temp[PATH_MAX + sizeof(".XXXXXX")];
-	int fd, err = 0;
+	struct draft draft;
+	int err = draft_open(&draft, path, 0644);
 
-	snprintf(temp, sizeof(temp), "%s.XXXXXX", path);
-	fd = mkstemp(temp);
-	if (fd < 0)
-		return -errno;
+	if (err)
+		return err;
 
 	/* The verb has no other use for its standard output. */
-	dup2(fd, STDOUT_FILENO);
+	dup2(draft.fd, STDOUT_FILENO);
 	print_result(cmd, r);
 
-	if (fflush(stdout) || fchmod(fd, 0644) || rename(temp, path)) {
+	if (fflush(stdout)) {
 		err = -errno;
-		unlink(temp);
+		draft_discard(&draft);
+		return err;
 	}
-	close(fd);
-	return err;
+	return draft_commit(&draft, NULL, 0, 0);
 }
 
 /* ---- run ---- */
@@ -574,5 +574,4 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("gossip", NULL, "aggregate values and find names in a large group", verbs,
-     .experimental = true);
+EXPERIMENT(gossip, verbs);

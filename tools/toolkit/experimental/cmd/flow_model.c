@@ -18,7 +18,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/param.h>
-#include "cmd/flow_model.h"
+#include "flow_model.h"
 #include "output.h"
 #include "round/round.h"
 

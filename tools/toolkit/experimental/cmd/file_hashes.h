@@ -7,8 +7,8 @@
  * Every later format must begin with the same two fields. The timeline and the version say
  * which contents are meant, since release 0.10 changes a copy without updating its hashes.
  */
-#ifndef GSOCK_CMD_FILE_HASHES_H
-#define GSOCK_CMD_FILE_HASHES_H
+#ifndef EXPERIMENTAL_CMD_FILE_HASHES_H
+#define EXPERIMENTAL_CMD_FILE_HASHES_H
 
 #include "file_history.h"
 
@@ -54,4 +54,4 @@ void put_hashes(struct wbuf *out, const struct hashes *hashes,
 enum hashes_state hashes_load(struct hashes *hashes, int dir, const char *name,
 			      struct timeline version);
 
-#endif /* GSOCK_CMD_FILE_HASHES_H */
+#endif /* EXPERIMENTAL_CMD_FILE_HASHES_H */

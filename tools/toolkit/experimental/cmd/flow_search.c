@@ -9,7 +9,7 @@
  * some of them, so that the next action overlaps a round. An order of 0
  * delivers them in a fixed order, and any other seeds a random one.
  */
-#include "cmd/flow_model.h"
+#include "flow_model.h"
 
 #define NUMBERS_MAX 32
 /* The most groups of level 0 in one script. More would rarely have a second member. */

@@ -22,8 +22,8 @@
  * Each message begins with its type as a u8. A response is u8 result, u64 number, u8 members
  * of the server's view, and a text.
  */
-#ifndef GSOCK_CMD_FILE_H
-#define GSOCK_CMD_FILE_H
+#ifndef EXPERIMENTAL_CMD_FILE_H
+#define EXPERIMENTAL_CMD_FILE_H
 
 #include <errno.h>
 #include <inttypes.h>
@@ -133,4 +133,4 @@ static inline const char *file_progress(uint64_t done, uint64_t total,
 /* Serve the copy that @cmd names, with the permissions @mode. This never returns. */
 void file_run_server(struct cmd *cmd, mode_t mode) __attribute__((noreturn));
 
-#endif /* GSOCK_CMD_FILE_H */
+#endif /* EXPERIMENTAL_CMD_FILE_H */

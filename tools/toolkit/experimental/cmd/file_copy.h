@@ -16,8 +16,8 @@
  * A server that cannot update its record or its copy must leave the group, so these
  * functions then end the process. Those of incoming files return 0 or -errno instead.
  */
-#ifndef GSOCK_CMD_FILE_COPY_H
-#define GSOCK_CMD_FILE_COPY_H
+#ifndef EXPERIMENTAL_CMD_FILE_COPY_H
+#define EXPERIMENTAL_CMD_FILE_COPY_H
 
 #include <sys/stat.h>
 #include "cmd.h"
@@ -142,4 +142,4 @@ int incoming_sync(const struct copy *copy, struct incoming *in);
 /* Close and delete the file, and free its hashes. */
 void incoming_discard(const struct copy *copy, struct incoming *in);
 
-#endif /* GSOCK_CMD_FILE_COPY_H */
+#endif /* EXPERIMENTAL_CMD_FILE_COPY_H */

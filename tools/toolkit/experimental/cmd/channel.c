@@ -17,8 +17,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 #include <gsock/channel.h>
-#include "cmd/flow.h"
+#include "flow.h"
 #include "hook.h"
+#include "experiments.h"
 
 /* How long lines wait for members before that is reported. */
 #define REPORT_MS 2000
@@ -362,5 +363,4 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("channel", NULL, "multicast lines with the guarantees of a type", verbs,
-     .experimental = true);
+EXPERIMENT(channel, verbs);

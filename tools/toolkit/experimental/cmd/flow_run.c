@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sysexits.h>
 #include <unistd.h>
-#include "cmd/flow.h"
+#include "flow.h"
 #include "text.h"
 
 /* Has room for a name, and a set of the most ranges of the longest numbers. */

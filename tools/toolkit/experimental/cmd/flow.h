@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* What the verbs of "gsock flow" share. */
-#ifndef GSOCK_CMD_FLOW_H
-#define GSOCK_CMD_FLOW_H
+#ifndef EXPERIMENTAL_CMD_FLOW_H
+#define EXPERIMENTAL_CMD_FLOW_H
 
 #include <stdio.h>
 #include <gsock/flow.h>
@@ -36,4 +36,4 @@ extern const struct opt flow_run_opts[];
 int flow_simulate(struct cmd *cmd);
 extern const struct opt flow_simulate_opts[];
 
-#endif /* GSOCK_CMD_FLOW_H */
+#endif /* EXPERIMENTAL_CMD_FLOW_H */

@@ -3,8 +3,8 @@
  * The engine of "gsock flow simulate". flow_model.c runs one script on the library's
  * round protocol and a model of a group. flow_search.c looks for a short script that fails.
  */
-#ifndef GSOCK_CMD_FLOW_MODEL_H
-#define GSOCK_CMD_FLOW_MODEL_H
+#ifndef EXPERIMENTAL_CMD_FLOW_MODEL_H
+#define EXPERIMENTAL_CMD_FLOW_MODEL_H
 
 #include "lang/program.h"
 
@@ -87,4 +87,4 @@ unsigned int model_run(struct model *model, const struct model_script *script);
 bool model_search(struct model *model, unsigned int members, uint64_t runs,
 		  uint32_t seed, struct model_script *best);
 
-#endif /* GSOCK_CMD_FLOW_MODEL_H */
+#endif /* EXPERIMENTAL_CMD_FLOW_MODEL_H */

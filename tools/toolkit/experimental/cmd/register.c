@@ -15,6 +15,7 @@
 #include "cmd.h"
 #include "lock/lock.h"
 #include "register/register.h"
+#include "experiments.h"
 
 /* Exit status, as in gsock-register(1). */
 enum { EXIT_ABSENT = 3, EXIT_UNKNOWN };
@@ -460,5 +461,4 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("register", NULL, "read and write shared registers in memory", verbs,
-     .experimental = true);
+EXPERIMENT(register, verbs);

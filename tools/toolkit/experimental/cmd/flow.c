@@ -9,9 +9,10 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include "cmd/flow.h"
+#include "flow.h"
 #include "lang/program.h"
 #include "text.h"
+#include "experiments.h"
 
 /* The file of the command line. One more byte than allowed shows that it is too long. */
 static char text[GSOCK_FLOW_TEXT_MAX + 1];
@@ -290,5 +291,4 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("flow", NULL, "check, simulate and run flow programs", verbs,
-     .experimental = true);
+EXPERIMENT(flow, verbs);

@@ -193,8 +193,12 @@ static bool disk_is_full(int fd)
 	       (uint64_t)fs.f_bavail * fs.f_frsize < FULL_DISK_BYTES;
 }
 
-int status_read(struct cmd *cmd, const char *path, struct file_status *seen,
-		const char **stale)
+/*
+ * Read the status of the copy at @path into @seen. Set @stale to why the copy is stale, which
+ * may point into @seen, or to NULL. Return 0, or -errno; -ENOENT: no server has kept it yet.
+ */
+static int status_read(struct cmd *cmd, const char *path,
+		       struct file_status *seen, const char **stale)
 {
 	struct flock lock = { .l_type = F_WRLCK };
 	char *status_path = file_beside(path, "/status");
