@@ -43,6 +43,14 @@ include $(addprefix selftests/,$(addsuffix /build.mk,engine/checker unit engine/
 check-distros: dist $(B)/deps-chroot.stamp ## try the release archive in a fresh Debian 12 and 13; needs root
 	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"
 
+# The Debian packages are built with GCC 12, which knows only a part of C23.
+.PHONY: gcc-12-syntax packaged-objects
+gcc-12-syntax: $(test_deps)
+	@$(MAKE) B=$(B)/gcc-12 CC=gcc-12 GCC_MIN=12 CFLAGS=-fsyntax-only WERROR=1 packaged-objects
+packaged-objects: $(lib_obj) $(toolkit_obj) $(store_obj) $(experimental_obj) $(gsockctl_obj) \
+	$(gsock_obj) $(gsock_experimental_obj) $(corosync_obj) $(etcd_obj) \
+	$(call objects,$(B)/obj/examples,$(wildcard tools/examples/*.c))
+
 # Packages that are unpacked, and not installed; see archive.sh. They come from Debian 12,
 # whose programs also run on later systems.
 archive := selftests/vm/archive.sh

@@ -172,7 +172,7 @@ def guest_needs(kernel, command, settings):
     needs = [f'build/kernels/{kernel}/release', f'build/{kernel}/gsock.ko', 'lib', 'tools',
              'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - EXTRACTED))]
     if 'gsock' in programs:
-        needs.append('build/guest/gsock')
+        needs += ['build/guest/gsock', 'build/guest/gsock-experimental']
     if not env['VMICOUNT'] and env['VMSMP'] != '1':
         needs.append(f'build/{kernel}/int3/stale_int3.ko')
     return ' '.join(needs), env
@@ -399,8 +399,9 @@ def host_tests():
     # Runs of the fuzzers share their directories.
     fuzz = 'exec 9>build/fuzz.lock && flock 9 && selftests/engine/fuzz/run.sh build/fuzz "$FUZZ_SECONDS"'
     return [
-        Test('static', 'selftests/static/style.sh quick',
-             'build/man/gsock.3 build/man/gsock-admin.3'),
+        Test('static', 'selftests/static/style.sh', 'build/man/gsock.3 build/man/gsock-admin.3'),
+        Test('checkpatch', 'selftests/static/style.sh checkpatch', 'build/linux/stamp'),
+        make('gcc-12', 'gcc-12-syntax', ''),
         Test('mutants/apply', 'selftests/lib/mutate.py'),
         Test('mutants/format', 'selftests/lib/test_mutate.sh'),
         make('mutants/syntax', 'mutants-syntax', 'build/mutants/stamp'),
@@ -433,7 +434,7 @@ def host_tests():
                            for pattern in ('unit/*/test_*.c', 'engine/checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
     ] + extended([
-        Test('checkpatch', 'selftests/static/style.sh', 'build/linux/stamp lib'),
+        Test('shellcheck-hints', 'selftests/static/style.sh hints'),
         Test('cost', 'selftests/bench/cost.sh build/cost/cost', 'build/cost/cost'),
         Test('bench-report', 'selftests/bench/test_report.sh'),
         make('scale/all', 'scale', 'build/scale/scale'),

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# style.sh [quick]: static checks of the sources. Prints TAP. "quick" omits the two
-# slowest: checkpatch, and the analysis of each script together with the files that it sources,
-# which ShellCheck needs for its hints.
+# style.sh [checkpatch|hints]: static checks of the sources. Prints TAP. An argument selects one of
+# the two slow checks instead: checkpatch, or the analysis of each script together with the files
+# that it sources, which ShellCheck needs for its hints.
 set -u
 cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
@@ -24,13 +24,13 @@ spdx() {
 	return "$bad"
 }
 
-# scripts [quick]
+# scripts [hints]
 scripts() {
 	local ignored=SC2317,SC2001
 	local files=(selftests/**/*.sh tools/**/*.sh .ci/run tools/toolkit/failover/gsock-failover{,-generator}
 		tools/lab/gsock-lab tools/packaging/debian/*.{postinst,prerm,postrm})
 
-	if [ "${1-}" != quick ]; then
+	if [ "${1-}" = hints ]; then
 		shellcheck -x -e "$ignored" "${files[@]}"
 		return
 	fi
@@ -41,10 +41,19 @@ scripts() {
 
 # Releases of clang-format disagree, so the tree follows one that Debian 12 and 13 both have.
 format() {
-	clang-format-19 --dry-run -Werror {kmod,libgsock,tools}/**/*.[ch] 2>&1 |
-		sed -n 's/: error: .*/: not formatted; run clang-format-19 -i on this file/p' |
+	printf '%s\n' {kmod,libgsock,tools,selftests}/**/*.[ch] |
+		grep -vxFf selftests/static/unformatted.txt |
+		xargs clang-format-22 --dry-run -Werror 2>&1 |
+		sed -n 's/: error: .*/: not formatted; run clang-format-22 -i on this file/p' |
 		sort -u -t : -k 1,1
-	return "${PIPESTATUS[0]}"
+	return "${PIPESTATUS[2]}"
+}
+
+# A new file must not inherit the exemption of one that has gone.
+exempt_files_exist() { grep -v '^#' selftests/static/unformatted.txt | xargs ls >/dev/null; }
+
+rust_format() {
+	/usr/bin/rustfmt --check --edition 2021 --config-path tools/rust {tools,selftests}/**/*.rs
 }
 
 pyflakes() {
@@ -123,6 +132,12 @@ no_clock_in_min_or_max() {
 		tr '\0' '\n' | grep .
 }
 
+case ${1-} in
+checkpatch) check 'checkpatch --strict' patch ;;&
+hints) check 'shellcheck has no hint' scripts hints ;;&
+?*) finish ;;
+esac
+
 check 'every source has an SPDX line' spdx
 check 'files include and call only what they may' selftests/static/includes.sh
 check 'the documents name only identifiers and files that exist' selftests/static/references.sh
@@ -131,11 +146,12 @@ check 'each published program is tested through a partition' selftests/static/pu
 check 'group-examples(7) shows the recipes as they are' env -C tools/examples \
 	python3 ../../selftests/lab/follow_tutorial.py ../../kmod/docs/group-examples.7 listings
 check 'the documents name only goals and tests that exist' selftests/static/goals.py
-check 'the C sources of the product are formatted' format
+check 'the C sources are formatted' format
+check 'unformatted.txt names only files that exist' exempt_files_exist
+check 'the Rust sources are formatted' rust_format
 check 'no argument of MIN() or MAX() reads the clock' no_clock_in_min_or_max
-check 'shellcheck' scripts "${1-}"
+check 'shellcheck' scripts
 check 'pyflakes' pyflakes
-[ "${1-}" = quick ] || check 'checkpatch --strict' patch
 check 'groff has no warning about the manual pages' manuals
 check 'packets.rst describes this version of the packets' packet_version
 check 'the patch of the upgrade test applies' \

@@ -127,13 +127,15 @@ requirements() {
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
-			clang-format-19		program clang-format-19
+			clang-format-22		program clang-format-22
+			gcc-12			program gcc-12
 			git			program git
 			groff-base		program groff
 			mypy			python mypy.stubtest
 			openssl			program openssl
 			patch			program patch
 			pyflakes3		program pyflakes3
+			rustfmt			file /usr/bin/rustfmt
 			shellcheck		program shellcheck
 			sparse			program sparse
 			spin			program spin
