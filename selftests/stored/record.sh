@@ -1,16 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# record.sh RELEASE: build the programs of a release of ../releases.txt, have them fill a disk and
-# read it, and put both results into the folder RELEASE beside this script. The programs run on this
-# tree's module. This needs the git history, e2fsprogs, and a run of "make check T=stored".
+# record.sh RELEASE [COMMIT]: build the programs of a release, have them fill a disk and read it, and
+# put both results into the folder RELEASE beside this script. COMMIT is by default the one in
+# ../releases.txt. The programs run on this tree's module.
+# This needs the git history, e2fsprogs, and a run of "make check T=stored".
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 PATH+=:/usr/sbin:/sbin
 
 release=${1-}
 commit=$(awk -v release="$release" '$1 == release "" { print $2 }' selftests/releases.txt)
-if [[ $# != 1 || -z $commit ]]; then
-	echo "usage: $0 RELEASE, which selftests/releases.txt must list" >&2
+[ $# != 2 ] || commit=$(git rev-parse --verify "$2")
+if [[ $# -gt 2 || -z $commit ]]; then
+	echo "usage: $0 RELEASE [COMMIT]; without COMMIT, selftests/releases.txt must list it" >&2
 	exit 2
 fi
 tree=build/stored/$commit work=build/stored/work-$release result=selftests/stored/$release
@@ -23,7 +25,7 @@ build_programs() {
 	WERROR='' make -C "$tree" tools build/bin/tickets
 
 	mkdir -p "$work/release"
-	cp "$tree"/build/bin/{gsock,gsockctl,tickets} "$work/release"
+	cp "$tree"/build/bin/{gsock*,tickets} "$work/release"
 
 	# The gsockctl of 0.9 cannot run a node on a later module. It only writes the configuration.
 	[ "$release" != 0.9 ] || mv "$work"/release/gsockctl{,-init}
