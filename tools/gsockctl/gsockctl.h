@@ -2,14 +2,16 @@
 /*
  * Types shared by all of gsockctl. Each of these layers uses only those below it:
  *
- *	main.c, commands.c	the command line; tables of nouns, verbs and options
+ *	main.c, commands.c	running a command; tables of nouns, verbs and options
  *	cmd/			one file per noun
  *	diagnose/		the checks behind "gsockctl status"
  *	perf/			the two sides of "gsockctl perf"
  *	config/			the configuration: parse, model, apply
  *	key/			key files, the keys of the nodes, and their changes
- *	the other files here	arguments and errors (args.c), output (print.c),
+ *	the other files here	arguments and the kernel's errors (args.c), output (print.c),
  *				names of nodes and members, addresses, the run state
+ *	../common/		what gsock uses too: checking the command line (frontend.c),
+ *				and reporting errors (command.c)
  */
 #ifndef GSOCKCTL_GSOCKCTL_H
 #define GSOCKCTL_GSOCKCTL_H
