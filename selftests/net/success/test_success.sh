@@ -59,10 +59,10 @@ has() { [ -n "${table[$1,$2]+set}" ]; }
 # hook KEY ATTRIBUTE: evaluate the attribute, if the batch or the entry has it.
 hook() { eval "${table[$1,$2]-}"; }
 
-# The table names each command of the two help texts, and no other.
+# The table names each command of the help texts, and no other.
 table_is_complete() {
 	local e
-	{ gsockctl help && gsock help; } |
+	{ gsockctl help && gsock help && gsock-experimental help; } |
 		sed -nE 's/^  (gsock(ctl)?( [a-z]+){1,2})( .*)?$/\1/p' | sort -u >"$dir/commands"
 	{
 		printf '%s\n' "${exempt[@]}"
