@@ -240,7 +240,7 @@ bool gpe_formation_possible(const struct gpe_node *node,
 	return gpe_founders_suffice(node, &founders);
 }
 
-bool gpe_formation_has_majority(const struct gpe_node *node)
+bool gpe_formation_in_reach(const struct gpe_node *node)
 {
 	struct gpe_founders founders = {};
 	const struct gpe_path *p;
@@ -249,7 +249,7 @@ bool gpe_formation_has_majority(const struct gpe_node *node)
 	gpe_for_each_path(p, node)
 		if (p->two_way && gpe_path_admitted(node, p))
 			gpe_founders_add(&founders, gpe_founder_at(node, p));
-	return gpe_founders_are_majority(node->record.rec, &founders);
+	return gpe_founders_suffice(node, &founders);
 }
 
 bool gpe_formation_acceptable(const struct gpe_node *node,

@@ -63,8 +63,8 @@ void gpe_formation_paths(const struct gpe_node *node, struct gpe_paths *paths);
 /* Return true if this node may propose a formation with the nodes at @paths. */
 bool gpe_formation_possible(const struct gpe_node *node,
 			    const struct gpe_paths *paths);
-/* Return true if this node, which has a record, and those linked to it are a majority. */
-bool gpe_formation_has_majority(const struct gpe_node *node);
+/* Return true if this node, which has a record, and those linked to it can renew it. */
+bool gpe_formation_in_reach(const struct gpe_node *node);
 /*
  * Give the formation @val, which has its nodes and its epoch, a record. @founders is the
  * tally of those nodes by rank, and suffices. Return 0, -ENOMEM, or -EAGAIN if two nodes have

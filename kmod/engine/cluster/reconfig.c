@@ -544,8 +544,8 @@ static int gpe_force_check(const struct gpe_node *node)
 	if (gpe_record_superseded(&node->record, &node->record.rec->id))
 		return 0;
 
-	/* A majority could still form a cluster of the old generation, and outgrow its hosts. */
-	if (node->n_bearers && gpe_formation_has_majority(node))
+	/* These hosts could still form a cluster of the old generation, which outgrows them. */
+	if (node->n_bearers && gpe_formation_in_reach(node))
 		return -EISCONN;
 	if (gpe_change_can_be_lost(node))
 		return -EBUSY;

@@ -609,6 +609,8 @@
 	  "a joint record is forced beside a majority that lacks it")          \
 	X(FORCE_BESIDE_MAJORITY, "Force", "record",                            \
 	  "a node that could form a cluster is forced")                        \
+	X(FORCE_BESIDE_ALL_HOSTS, "Force", "record",                           \
+	  "a node that could form a cluster with blank hosts is forced")       \
 	X(FORCE_FORGOTTEN, "Superseded records", "V10",                        \
 	  "a host that hears of a force does not remember it")                 \
 	X(SUPERSEDED_ACCEPTED, "Superseded records", "V10",                    \

@@ -657,6 +657,28 @@ static void force_needless(void)
 		      "a majority should refuse a force");
 }
 
+/* A volatile majority has restarted. It is blank, but all hosts together can form a cluster. */
+static void force_beside_blank(void)
+{
+	int ms, err = -EHOSTUNREACH;
+
+	use_volatile_hosts();
+	form_as(NULL);
+	crash(bit(1) | bit(2));
+	run_ms(BOUND_MS);
+	start(bit(1) | bit(2));
+
+	/* Try as soon as the links are up. The delay leaves time before the formation. */
+	slow_delay(&S.node[1], 20 * SIM_MS, 20 * SIM_MS);
+	for (ms = 0; ms < FORM_MS && err == -EHOSTUNREACH; ms++) {
+		run_ms(1);
+		err = operator_force(&S.node[0], all());
+	}
+	expect_result(err, -EISCONN,
+		      "a node that reaches all hosts should refuse a force");
+	expect_view(all(), REUNION_MS, "the hosts should form a cluster");
+}
+
 /*
  * The only voter has not stored a change when the host with the new votes is lost. So the
  * voter goes on by itself, and hands the cluster over to a new machine. If node 1 had been
@@ -883,6 +905,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  force_interrupted },
 	{ "force-needless", "a force precedes the formation of a majority", 3,
 	  3, force_needless },
+	{ "force-beside-blank", "a force precedes a formation with blank hosts",
+	  3, 3, force_beside_blank },
 	{ "force-unstored", "a force follows a change that a majority lacks", 4,
 	  4, force_unstored },
 	{ "force-unrenewed", "likewise, but it lacks only a renewal", 3, 3,

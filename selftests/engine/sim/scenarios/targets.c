@@ -398,6 +398,7 @@ static const struct {
 	{ "FORCED_ADMITTED", "force-outlived" },
 	{ "LOWER_GENERATION_ENDS", "false-force-wedged" },
 	{ "FORCE_BESIDE_MAJORITY", "force-needless" },
+	{ "FORCE_BESIDE_ALL_HOSTS", "force-beside-blank" },
 	{ "FORCE_FORGOTTEN", "force-heard" },
 	{ "SUPERSEDED_ACCEPTED", "force-heard-by-one" },
 	{ "SUPERSEDED_UNFORCED", "force-heard-by-one" },
