@@ -162,7 +162,8 @@ check_command 2 "'2X' is not a quota" store quota conf 2X
 
 # A monitoring script must not take a mistake for "down", which is 2.
 for program in gsock gsockctl; do
-	for words in 'status --jsno' 'status extra' '--jsno status' stauts 'status --json=1'; do
+	for words in 'status --jsno' 'status extra' '--jsno status' stauts 'status --json=1' \
+		'--timout 5 status'; do
 		# shellcheck disable=SC2086 # These are several words.
 		check "$program $words is unknown" gives_glob 3 "$program*" $program $words
 	done
@@ -170,7 +171,14 @@ done
 check_command 3 "'x' is not a time" status -t x
 check_command 3 'at least 1 s' status -t 1ms
 check_command 3 'not an octal mode' status --mode x
+check_command 3 "unknown option '--timout'" --timout 5 status
+check_command 3 'a noun is missing' --mode status
 check_ctl 2 '-b' -b
+
+# Before the noun, a letter has the meaning that this noun gives it.
+check_ctl 0 'gsockctl ping' -c 1 ping -h
+check_ctl 0 'gsockctl perf client' -s 100 perf client -h
+check_ctl 0 'gsockctl access del' -s p access del -h
 
 # Users' text stays text.
 check_command 2 "unknown noun '\\\\x1bc'" $'\ec'
@@ -187,6 +195,11 @@ check_command 0 'See gsock-channel(1)' c help
 check_command 0 'See gsock-file(1)' f help
 check_command 0 'gsock file serve' --readers all file serve -h
 check_command 0 'gsock file status' --watch file status -h
+check_command 0 'gsock flow simulate' -n 2 flow simulate -h
+check_command 0 'gsock flow run' -o lock flow run -h
+check_command 0 'gsock flow check' --object lock flow check -h
+check_command 0 'gsock gossip run' --offer store gossip run -h
+check_command 2 "gsock lock: unknown option '--jsno'" lock --jsno file -- true
 check_command 2 "gsock kv put: unknown option '--jsno'" --jsno kv put file a 1
 check_command 2 "gsock kv get: --timeout: 'x'" kv get file flow -t x
 

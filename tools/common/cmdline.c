@@ -464,6 +464,44 @@ static char **next_word_after_help(struct cmdline *line)
 	return next_word(line);
 }
 
+/* Return true if @place has a noun, and all words before it are options of that noun. */
+static bool follows_own_options(struct cmdline *line, char **place)
+{
+	const struct noun *noun = find_noun(line->program, *place);
+	char **word = line->words;
+	struct scope scope = {};
+	int used = 1;
+
+	if (!noun)
+		return false;
+	scope_add(&scope, line->program->opts);
+	scope_add_noun(&scope, noun);
+
+	while (word < place && used && is_option(*word)) {
+		used = parse_option(line, &scope, word);
+		forget_options(line);
+		word += used;
+	}
+	return word == place;
+}
+
+/*
+ * Return the place of the noun, for which @guess is the first candidate. A letter can have a
+ * value for one noun and none for another, so a guess may be wrong if options precede it.
+ */
+static char **noun_place_from(struct cmdline *line, char **guess)
+{
+	char **word;
+
+	if (follows_own_options(line, guess))
+		return guess;
+
+	for (word = line->words; *word; word++)
+		if (follows_own_options(line, word))
+			return word;
+	return guess;
+}
+
 /* Find the noun. Return the place in @line->words where it was. */
 static char **take_noun(struct cmdline *line)
 {
@@ -476,6 +514,7 @@ static char **take_noun(struct cmdline *line)
 		return line->words;
 	}
 
+	word = noun_place_from(line, word);
 	line->noun = find_noun(program, *word);
 	line->noun_named = line->noun;
 	if (line->noun)
@@ -616,6 +655,7 @@ void cmdline_parse(struct cmdline *line, const struct program *program,
 	/* One word can hold as many short options as it has letters. */
 	line->given = new_array(letters, sizeof(*line->given));
 
+	line->begins_with_option = argc && is_option(argv[0]);
 	line->complete = argc && !strcmp(argv[0], "--complete");
 	if (line->complete)
 		take_word(line->words);

@@ -169,6 +169,7 @@ struct bad_option {
  * @n_given: the number of options in @given
  * @help: the option --help or the word "help" was given
  * @complete: the first word is "--complete", which completion.bash passes
+ * @begins_with_option: the first word is an option
  * @bad: the first invalid option
  * @words: storage for @command
  */
@@ -186,6 +187,7 @@ struct cmdline {
 	size_t n_given;
 	bool help;
 	bool complete;
+	bool begins_with_option;
 	struct bad_option bad;
 	char **words;
 };

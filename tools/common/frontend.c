@@ -14,10 +14,19 @@
 /* Return true if the command is, or was meant to be, "status". */
 static bool is_status(const struct cmdline *line)
 {
+	char **word;
+
 	if (line->noun)
 		return !strcmp(line->noun->name, "status");
-	return line->argc &&
-	       edit_distance(line->argv[0], "status") <= TYPO_DISTANCE;
+	if (line->argc &&
+	    edit_distance(line->argv[0], "status") <= TYPO_DISTANCE)
+		return true;
+
+	/* A faulty option may have hidden the noun, or taken it as its value. */
+	for (word = line->words; line->begins_with_option && *word; word++)
+		if (!strcmp(*word, "status"))
+			return true;
+	return false;
 }
 
 void frontend_begin(struct cmd *cmd, struct cmdline *line,
@@ -224,6 +233,11 @@ static int check_words(const struct cmd *cmd, const struct cmdline *line)
 	/* Whoever has tried the option of another verb is best served by the help. */
 	bool helps_with_option = line->help &&
 				 line->bad.error == OPTION_OF_OTHER_VERB;
+
+	/* The word after an unknown option may be its value, and not a wrong noun. */
+	if (!cmd->noun && line->begins_with_option &&
+	    line->bad.error == OPTION_UNKNOWN)
+		return frontend_bad_option(cmd, line);
 
 	/* Without a verb, there is no telling whether an option is valid. */
 	if (!cmd->verb && cmd->argc)

@@ -19,24 +19,24 @@ EXPERIMENT(flow, no_verbs);
 EXPERIMENT(gossip, no_verbs);
 EXPERIMENT(register, no_verbs);
 
-/*
- * Return the noun that @line is meant to have, or NULL. The options of an experiment may precede
- * its noun, and are unknown here, so the parser may have taken the value of one for the noun.
- */
-static const struct noun *meant_noun(const struct cmdline *line, char **argv)
+/* Return the experimental noun of @line, whose words are @argv, or NULL. */
+static const struct noun *experiment_of(const struct cmdline *line, char **argv)
 {
+	bool may_be_hidden = line->begins_with_option && !line->verb_named &&
+			     line->bad.error != OPTION_OK;
 	char **word;
 
-	if (line->bad.error == OPTION_OK)
+	if (line->noun && line->noun->experimental)
 		return line->noun;
 
-	for (word = argv + 1; *word; word++) {
+	/* Its options are unknown here, so the value of one may have been taken for the noun. */
+	for (word = argv + 1; may_be_hidden && *word; word++) {
 		const struct noun *noun = find_noun(line->program, *word);
 
-		if (noun && (noun == line->noun || !strcmp(noun->name, *word)))
+		if (noun && noun->experimental && !strcmp(noun->name, *word))
 			return noun;
 	}
-	return line->noun;
+	return NULL;
 }
 
 /* Execute the other program with the same arguments. Return the exit status if that fails. */
@@ -64,8 +64,8 @@ int main(int argc, char **argv)
 	const struct noun *noun;
 
 	program_begin(&cmd, &line, argc, argv);
-	noun = meant_noun(&line, argv);
-	if (noun && noun->experimental)
+	noun = experiment_of(&line, argv);
+	if (noun)
 		return hand_over(&cmd, noun, argv);
 
 	/* Statistics take a mutex for each allocation, and nothing reads them. */

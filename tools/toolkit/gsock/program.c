@@ -174,5 +174,5 @@ const char *program_companion(const char *name, char path[PATH_MAX])
 		return name;
 
 	snprintf(path, PATH_MAX, "%s/%s", dirname(self), name);
-	return access(path, X_OK) ? name : path;
+	return access(path, F_OK) ? name : path;
 }
