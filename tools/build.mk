@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
-# gsockctl, gsock, gsock-experimental, gsock-decode, the examples, and the files for systemd and modprobe.
+# gsockctl, gsock, gsock-experimental, gsock-decode, the examples, and the files for systemd and
+# modprobe.
 .PHONY: tools examples install-tools
 
 include tools/toolkit/build.mk tools/python/build.mk

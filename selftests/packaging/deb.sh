@@ -77,7 +77,9 @@ check 'configuration, keys, data and enabled units survive it' kept
 
 # An upgrade that lacks the package of the experiments must not leave their servers to the next boot.
 configure_after() { in_root /var/lib/dpkg/info/gsock-tools.postinst configure "$1"; }
-drop_experiments() { in_root systemctl enable gsock-file@notes && in_root dpkg -r gsock-experimental; }
+drop_experiments() {
+	in_root systemctl enable gsock-file@notes && in_root dpkg -r gsock-experimental
+}
 check 'the experiments can be removed' drop_experiments
 check '  gsock then names their package' \
 	says 69 'install the package gsock-experimental' in_root gsock file help

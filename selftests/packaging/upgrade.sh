@@ -6,7 +6,8 @@
 # With KEEP=1, the machines stay up afterwards. Prints TAP.
 #
 # Each machine runs a replica of a store, gsock-etcd with a client that writes, a contender for a
-# lock, Pacemaker on gsock-corosync, and a server of a shared file. The directory "upgrade" has their files.
+# lock, Pacemaker on gsock-corosync, and a server of a shared file. The directory "upgrade" has
+# their files.
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit
