@@ -244,12 +244,18 @@ bool gpe_formation_in_reach(const struct gpe_node *node)
 {
 	struct gpe_founders founders = {};
 	const struct gpe_path *p;
+	struct gpe_paths paths;
 
 	gpe_founders_add(&founders, gpe_founder_at(node, NULL));
 	gpe_for_each_path(p, node)
 		if (p->two_way && gpe_path_admitted(node, p))
 			gpe_founders_add(&founders, gpe_founder_at(node, p));
-	return gpe_founders_suffice(node, &founders);
+	if (gpe_founders_are_majority(node->record.rec, &founders))
+		return true;
+
+	/* Blank nodes count only where this node would in fact propose a formation. */
+	gpe_formation_paths(node, &paths);
+	return gpe_formation_possible(node, &paths);
 }
 
 bool gpe_formation_acceptable(const struct gpe_node *node,
