@@ -660,21 +660,23 @@ static void force_needless(void)
 /* A volatile majority has restarted. It is blank, but all hosts together can form a cluster. */
 static void force_beside_blank(void)
 {
-	int ms, err = -EHOSTUNREACH;
+	const u64 *counters;
+	u64 ballots;
+	int ms;
 
 	use_volatile_hosts();
 	form_as(NULL);
 	crash(bit(1) | bit(2));
 	run_ms(BOUND_MS);
+	counters = gpe_counters(S.node[0].host.engine);
+	ballots = counters[GPE_CNT_BALLOTS];
 	start(bit(1) | bit(2));
 
-	/* Try as soon as the links are up. The delay leaves time before the formation. */
+	/* The force comes during the ballot of the formation, which the delay prolongs. */
 	slow_delay(&S.node[1], 20 * SIM_MS, 20 * SIM_MS);
-	for (ms = 0; ms < FORM_MS && err == -EHOSTUNREACH; ms++) {
+	for (ms = 0; ms < REUNION_MS && counters[GPE_CNT_BALLOTS] == ballots; ms++)
 		run_ms(1);
-		err = operator_force(&S.node[0], all());
-	}
-	expect_result(err, -EISCONN,
+	expect_result(operator_force(&S.node[0], all()), -EISCONN,
 		      "a node that reaches all hosts should refuse a force");
 	expect_view(all(), REUNION_MS, "the hosts should form a cluster");
 }
