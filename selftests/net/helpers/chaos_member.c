@@ -68,6 +68,7 @@ struct slot {
 	enum state state;
 	bool suspended;
 	bool blocked;		/* send failed with EAGAIN; wait for POLLOUT */
+	bool gap_unread;	/* send failed with ECONNRESET, and will until the gap is read */
 	int fd;
 	int log;
 	const char *group;
@@ -436,6 +437,8 @@ static void handle_event(struct slot *s)
 	case GROUP_EV_RESUMED:
 		s->suspended = false;
 		s->blocked = false;
+		if (gsock_rx_event(me.rx)->resumed == GROUP_RESUMED_REJOINED)
+			s->gap_unread = false;
 		log_view_event(s, "resumed");
 		break;
 	case GROUP_EV_EVICTED:
@@ -601,6 +604,7 @@ static bool is_expected_error(int err)
 	case ESTALE:
 	case EHOSTUNREACH:
 	case EPIPE:
+	case ECONNRESET:
 	case EINTR:
 	case ENOMEM:
 		return true;
@@ -632,6 +636,10 @@ static int send_logged(struct slot *s, const char *kind, size_t len, int order,
 	err = do_send(s, len, order, flags, to, in_view);
 	if (err && !is_expected_error(err))
 		die("send", err);
+	if (!err && s->gap_unread)
+		die("a send failed with ECONNRESET, but no gap followed", -EPROTO);
+	if (err == -ECONNRESET)
+		s->gap_unread = true;
 	if (err)
 		log_event(s, "refused", ",\"id\":\"%s\",\"errno\":\"%s\"", id,
 			  strerrorname_np(-err));
