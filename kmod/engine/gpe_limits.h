@@ -455,7 +455,7 @@ enum {
  * In a larger one, a node requests credit before its first message.
  */
 #define GPE_UNSOLICITED_MAX_DEFAULT 9
-/* A sender gets a loan if it uses half its share in this time and a round trip. */
+/* A sender gets a loan if it uses half its share in this time and three round trips. */
 #define GPE_CREDIT_BUSY_NS (100 * GPE_MS)
 /*
  * A receive buffer lasts for a round trip, and for this time for each other node of

@@ -38,6 +38,9 @@
 #define GPE_UPDATE_DIVISOR_SHARE 4
 #define GPE_UPDATE_DIVISOR_LOAN 2
 
+/* The round trips from sending a safe message until its credit has returned. */
+#define GPE_SAFE_CREDIT_ROUNDS 2
+
 /*
  * The receive limit is to be this many times what is read in a round trip. A sender
  * gets half of the limit, half of that can wait for an update, and the credit of a
@@ -370,6 +373,28 @@ static bool gpe_grant_end_idle_loans(const struct gpe_ctx *ctx,
 	return ended;
 }
 
+/* Return the ranks of the other nodes of @grp. */
+static struct gpe_set gpe_grant_others(const struct gpe_ctx *ctx,
+				       const struct gpe_group *grp)
+{
+	return gpe_set_minus(grp->mask, gpe_set_of(ctx->ep.self));
+}
+
+/* Return true if the node of @cr, which has used half its share in @elapsed ns, is busy. */
+static bool gpe_grant_is_busy(const struct gpe_ctx *ctx,
+			      const struct gpe_credit *cr, u64 elapsed)
+{
+	u64 bound = GPE_CREDIT_BUSY_NS + ctx->ep.nodes[cr->rank].wait_ns;
+	u64 farthest;
+
+	if (elapsed < bound)
+		return true;
+
+	/* It may have waited for the credit of safe messages, which all nodes must confirm. */
+	farthest = gpe_ranks_min_rtt(&ctx->ep, gpe_grant_others(ctx, cr->grp));
+	return elapsed < bound + GPE_SAFE_CREDIT_ROUNDS * farthest;
+}
+
 /*
  * Give the node of @cr a loan if it is busy, that is, if its messages are read
  * fast. Otherwise the rate of a single sender would fall with the number of
@@ -387,7 +412,7 @@ static void gpe_grant_lend(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	elapsed = ctx->now - cr->sample_ns;
 	cr->sample_bytes = cr->rx_bytes;
 	cr->sample_ns = ctx->now;
-	busy = elapsed < GPE_CREDIT_BUSY_NS + ctx->ep.nodes[cr->rank].wait_ns;
+	busy = gpe_grant_is_busy(ctx, cr, elapsed);
 
 	if (busy) {
 		cr->busy_ns = ctx->now;
@@ -554,11 +579,10 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 static void gpe_grant_autotune(const struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_group_credit *gc = &grp->credit;
-	struct gpe_set others;
+	struct gpe_set others = gpe_grant_others(ctx, grp);
 	u64 period;
 	u32 bytes;
 
-	others = gpe_set_minus(grp->mask, gpe_set_of(ctx->ep.self));
 	period = gpe_ranks_min_rtt(&ctx->ep, others) +
 		 gpe_set_count(others) * GPE_CREDIT_NODE_NS;
 

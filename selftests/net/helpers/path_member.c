@@ -2,14 +2,15 @@
 /*
  * The two ends of a flow that fills a path, for test_autotune.sh and test_tcp_share.sh.
  *
- *	path_member [-b BUFFER] [-s SIZE] [-u UID] [-i IDLE] ROLE NAME MS [WARM_UP_MS]
+ *	path_member [-t] [-b BUFFER] [-s SIZE] [-u UID] [-i IDLE] ROLE NAME MS [WARM_UP_MS]
  *
  * The roles are pairs: "send" and "read" use the messages of the group NAME, "donate"
  * and "fetch" a state transfer in it, and "tcp-send" and "tcp-read" a connection to the
  * IPv4 address NAME. The first of a pair writes for MS. The second discards what arrives
  * in WARM_UP_MS, and then measures for MS. Each prints a line of named figures, in bytes
  * and bytes per second. -b fixes the socket buffers, and -u changes the user. -i first
- * joins that many other groups, without traffic.
+ * joins that many other groups, without traffic. -t sends in total order, whose credit
+ * returns after one round trip; that of the default order takes two.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -29,6 +30,7 @@ static union {
 } buf;
 
 static int buffer, size = 8000, duration_ms, warm_up_ms;
+static bool total_order;
 static const char *name;
 
 static double seconds(void)
@@ -120,6 +122,9 @@ static void send_messages(void)
 	int fd = enter(0), unstable, most = 0;
 	double end = seconds() + duration_ms / 1e3;
 
+	if (total_order && set_int(fd, GROUP_ORDER, GROUP_ORDER_TOTAL))
+		err(1, "GROUP_ORDER");
+
 	while (seconds() < end) {
 		for (int i = 0; i < OUTQ_INTERVAL; i++)
 			if (send(fd, &buf, size, 0) < 0)
@@ -203,13 +208,15 @@ int main(int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "b:i:s:u:")) != -1) {
+	while ((option = getopt(argc, argv, "b:i:s:tu:")) != -1) {
 		if (option == 'b')
 			buffer = atoi(optarg);
 		else if (option == 'i')
 			join_idle_groups(atoi(optarg));
 		else if (option == 's')
 			size = atoi(optarg);
+		else if (option == 't')
+			total_order = true;
 		else if (option != 'u' || setuid(atoi(optarg)))
 			errx(2, "usage: see the source");
 	}

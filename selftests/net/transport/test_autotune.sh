@@ -104,7 +104,9 @@ stays_small() { flow send read "$@" && at_most limit "$RCVBUF"; }
 stays_slow() { flow donate fetch && at_most rate $((60 * MB)); }
 
 check 'two nodes are 20 ms apart' cluster 20ms
-check_timing 'messages of 8,000 B reach 120 MB/s' reaches 120 send read
+check_timing 'messages of 8,000 B reach 120 MB/s in total order' reaches 120 send read -t
+# The largest receive buffer sustains 16 MiB in eight round trips of safe messages.
+check_timing 'safe messages of 8,000 B reach 90 MB/s' reaches 90 send read
 check_timing 'messages of 1 MB reach 100 MB/s' reaches 100 send read -s $MB
 check_timing 'a state transfer reaches 100 MB/s' reaches 100 donate fetch
 check 'buffers that the program has set stay as they are' has_defaults -b "$SNDBUF"

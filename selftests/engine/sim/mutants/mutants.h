@@ -271,6 +271,8 @@
 	  "credit is released before its message has arrived")                 \
 	X(NO_LOANS, "Loans", "credit",                                         \
 	  "a busy sender has only its share")                                  \
+	X(BUSY_IN_ONE_ROUND_TRIP, "Loans", "congestion",                       \
+	  "a sender that waits for the credit of safe messages is not busy")   \
 	X(LOANS_ONLY_IF_BUSY, "Loans", "credit",                               \
 	  "a slow sender has only its share, although nobody is busy")         \
 	X(NO_CREDIT_BUDGET, "Budget", "V13",                                   \

@@ -20,6 +20,8 @@ enum {
 	/* A rate at which small messages still fill the largest window. */
 	SLOW_RATE = RATE / 8,
 	SMALL_LEN = 16,
+	/* The default share of a sender holds two such messages, but not three. */
+	LARGE_LEN = 96000,
 };
 
 static struct sim_port *bottleneck(void)
@@ -61,33 +63,38 @@ static void read_messages(u32 i)
 }
 
 /* Send messages of @len bytes as fast as possible for 1 ms, and read what arrives. */
-static void send_for_1ms(u32 len)
+static void send_for_1ms(u32 order, u32 len)
 {
 	struct sim_sock *sender = sock_of(SENDER, 0);
 	u32 i;
 
 	while (!sender->pending && !S.failed && S.n_msgs < SIM_MSGS * 3 / 4)
-		sim_multicast(sender, GPE_TOTAL, len);
+		sim_multicast(sender, order, len);
 	run_ms(1);
 	for (i = 0; i < S.n_nodes; i++)
 		read_messages(i);
 }
 
-/* Send as much as possible for @ms. Return the percentage of RATE that is read. */
-static u32 saturate(u32 ms)
+/* Send as many messages of @len as possible for @ms. Return the percentage of RATE that is read. */
+static u32 saturate_with(u32 order, u32 len, u32 ms)
 {
 	struct sim_sock *sender = sock_of(SENDER, 0);
 	u64 n_read = sock_of(RECEIVER, 0)->n_read;
 	u32 elapsed, percent;
 
 	for (elapsed = 0; elapsed < ms && !S.failed; elapsed++)
-		send_for_1ms(MSG_LEN);
+		send_for_1ms(order, len);
 
 	n_read = sock_of(RECEIVER, 0)->n_read - n_read;
-	percent = n_read * MSG_LEN * 1000 / ms * 100 / RATE;
+	percent = n_read * len * 1000 / ms * 100 / RATE;
 	sim_trace("-- %u %% of the rate, capacity %u, queue up to %llu ms",
 		  percent, sender->capacity, bottleneck()->max_wait / SIM_MS);
 	return percent;
+}
+
+static u32 saturate(u32 ms)
+{
+	return saturate_with(GPE_TOTAL, MSG_LEN, ms);
 }
 
 static void fill_path(void)
@@ -106,6 +113,19 @@ static void long_path(void)
 	saturate(6 * RTT_MS);
 	if (sock_of(SENDER, 0)->capacity > PATH_BYTES * 5 / 4)
 		fail("congestion", "the capacity should not include the queue");
+}
+
+/*
+ * The credit of a safe message returns after two round trips. With a window of two
+ * messages it returns all at once, and the sender seems idle in between.
+ */
+static void long_path_safe(void)
+{
+	form_long_path();
+	join_group(all(), 0, false);
+	saturate_with(GPE_SAFE, LARGE_LEN, 3 * RAMP_MS);
+	if (saturate_with(GPE_SAFE, LARGE_LEN, 12 * RTT_MS) < 50)
+		fail("congestion", "safe messages should use a long path");
 }
 
 /* A loss may mean that a TCP flow needs the path. */
@@ -134,7 +154,7 @@ static void long_path_shared(void)
 	for (ms = 0; ms < 10 * RTT_MS && !S.failed; ms++) {
 		bottleneck()->full_at =
 			max(bottleneck()->full_at, S.now + RTT_MS / 3 * SIM_MS);
-		send_for_1ms(MSG_LEN);
+		send_for_1ms(GPE_TOTAL, MSG_LEN);
 	}
 	if (sock_of(SENDER, 0)->capacity > PATH_BYTES / 2)
 		fail("congestion", "the capacity should yield to another flow");
@@ -147,7 +167,7 @@ static void long_path_sizes(void)
 	bottleneck()->rate = SLOW_RATE;
 	join_group(all(), 0, false);
 	while (S.n_msgs < SIM_MSGS / 2 && !S.failed)
-		send_for_1ms(SMALL_LEN);
+		send_for_1ms(GPE_TOTAL, SMALL_LEN);
 
 	/* The default window alone takes 300 ms on this link. */
 	saturate(RAMP_MS);
@@ -221,6 +241,8 @@ static void long_path_transfer(void)
 const struct sim_scenario sim_scenarios_autotune[] = {
 	{ "long-path", "messages fill 320 Mbit/s at a round trip of 80 ms", 2,
 	  2, long_path },
+	{ "long-path-safe", "large safe messages use that path", 2, 2,
+	  long_path_safe },
 	{ "long-path-loss", "that path loses a few datagrams", 2, 2,
 	  long_path_loss },
 	{ "long-path-shared", "another flow keeps a queue on that path", 2, 2,

@@ -247,6 +247,7 @@ static const struct {
 	{ "WINDOW_NOT_PACED", "long-path-loss" },
 	{ "CAPACITY_IGNORES_LOSS", "long-path-loss" },
 	{ "LIMIT_IGNORES_RTT", "long-path" },
+	{ "BUSY_IN_ONE_ROUND_TRIP", "long-path-safe" },
 	{ "CHAN_WINDOW_FIXED", "long-path-transfer" },
 	{ "NO_PACING", "slow-policer" },
 	{ "PACING_NEEDS_REPORTS", "policer-no-reports" },
