@@ -11,6 +11,7 @@ declare -A key_id=()
 # recipe TITLE: print the lines of that section that are commands, or their output.
 recipe() {
 	awk -v title="$1" '
+		FNR == 1 { inside = 0 }
 		/^(===+|---+)$/ { inside = previous == title }
 		{ previous = $0 }
 		!NF { block = 0 }
