@@ -99,9 +99,12 @@ check 'all move to IPv6' eval 'renumber fd01:: && publish && recovers'
 edit() { sed -i "s/^peer add $1\\b/peer add $2/" "$dir"/[123]/etc/gsock.conf; }
 
 lost_quorum() { wait_for 20 gives 2 '1 of 3 votes' on 1 gsockctl status; }
+# A reload refuses to drop the address of a host that still seems to run.
+misses_one() { wait_for 20 gives 1 '2 of 3 votes' on "$1" gsockctl status; }
 one_moves() {
 	power_off 3 && power_on 3 && assign 3 10.0.0.83 &&
 		gives 1 'no peer has an address of this host' on 3 systemctl boot &&
+		misses_one 1 && misses_one 2 &&
 		edit 10.0.0.3 10.0.0.83 && on 1 systemctl reload gsock && on 2 systemctl reload gsock &&
 		on 3 systemctl restart gsock && recovers
 }
