@@ -728,9 +728,20 @@ static bool is_draining(const struct sim_node *n)
 }
 
 /*
- * Let the packets in flight arrive. A large message needs one round trip per
- * window, so allow up to the 40 round trips of V11.
+ * Return the round trips in which @n must drain. A large message needs one for each
+ * window, so V11 allows 40. Bit errors outlast the other faults, and can keep the
+ * congestion window at a few datagrams. Each fragment then gets a round trip.
  */
+static u32 drain_trips(const struct sim_node *n)
+{
+	const struct gpe_node *engine = n->host.engine;
+
+	if (!S.mix.corrupt || !engine || !n->payload)
+		return 40;
+	return 40 + n->payload / engine->ctx.frag_len;
+}
+
+/* Let the packets in flight arrive. */
 static void drain(void)
 {
 	u32 i, trips = 4;
@@ -746,9 +757,12 @@ static void drain(void)
 	for (i = 0; i < S.n_nodes; i++)
 		if (programs_have_work(&S.node[i]) && S.now < S.late_at + SIM_S)
 			sim_run(S.late_at + SIM_S);
-	for (i = 0; i < S.n_nodes; i++)
-		for (; is_draining(&S.node[i]) && trips < 40; trips++)
+	for (i = 0; i < S.n_nodes; i++) {
+		u32 limit = drain_trips(&S.node[i]);
+
+		for (; is_draining(&S.node[i]) && trips < limit; trips++)
 			sim_run(S.now + S.rtt_ns);
+	}
 }
 
 static void await_convergence(void)
