@@ -31,7 +31,9 @@ keys C-b o 'hello from one' Enter
 check 'the members read what is typed on the first' screen_has 2 '^n1/1: hello from one' || finish
 keys C-z
 check 'Ctrl-Z stops a program' screen_has 1 'Stopped' || finish
-keys fg Enter 'hello again' Enter
+# While the shell edits a line, the terminal does not turn Enter into a newline.
+keys fg Enter
+screen_has 1 '^gsockctl cat chat$' && keys 'hello again' Enter
 check 'fg continues it' screen_has 2 '^n1/1: hello again' || finish
 
 # A job that was stopped by a signal would lose the terminal, and its input would go to the shell.
